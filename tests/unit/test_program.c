@@ -196,6 +196,29 @@ static void a_stop_kills_it_too(void **state)
 	program_free(&program);
 }
 
+/* However the program has failed, and wherever its descendants have gone. */
+static void nothing_outlives_a_failure(void **state)
+{
+	static const char *const starts[] = {"", "timeout 60", "setsid", "setsid --fork"};
+	static const char *const ends[] = {"sleep 60", "exit 1", "kill $$", "kill $PPID; sleep 60"};
+
+	(void)state;
+	for (size_t i = 0; i < 16; i++) {
+		struct program program;
+		char script[256];
+
+		(void)snprintf(script, sizeof(script),
+			       "%s sh -c '" LEAVE_CHILD "wait' & until [ -e " PID_FILE
+			       " ]; do sleep 0.01; done; %s",
+			       starts[i / 4], ends[i % 4]);
+		prepare(&program, script, i % 4 ? LONG_MS : 2000);
+		run(&program);
+		assert_false(program.has_succeeded);
+		assert_ends(take_child());
+		program_free(&program);
+	}
+}
+
 /* As a mailer does, to deliver in the background. */
 static void a_child_may_outlive_a_program_that_has_ended(void **state)
 {
@@ -250,6 +273,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(too_long_a_request_is_not_cut),
 		cmocka_unit_test(the_limit_kills_the_whole_process_group),
 		cmocka_unit_test(a_stop_kills_it_too),
+		cmocka_unit_test(nothing_outlives_a_failure),
 		cmocka_unit_test(a_child_may_outlive_a_program_that_has_ended),
 		cmocka_unit_test(a_listening_runner_is_asked_instead),
 	};

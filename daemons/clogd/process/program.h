@@ -4,7 +4,8 @@
  *
  * A *runner* does that: the daemon's own program file with PROGRAM_OPTION. Under systemd the daemon is confined, and a fence agent or a
  * mailer would not work as its child. So the runner is started by clogd-command.socket if that listens, and by the daemon otherwise.
- * It kills the program's process group when the time is over, or when the daemon hangs up or dies.
+ * It kills the program when the time is over, or when the daemon hangs up or dies. Unless the program succeeds, all its descendants
+ * are killed too: a late fence agent could switch off a node that has returned.
  *
  * The runner may be of a later version than the daemon. It gets one packet with words that each end with a null byte: the limit in
  * milliseconds, the niceness, the program and its arguments. It answers with '0' for success or '1', and the last words.
@@ -31,7 +32,7 @@ struct program {
 		[PROGRAM_WORDS_SIZE]; /* printable: its last line of output, and how it has failed */
 };
 
-/* The program finds its limit, in whole seconds, in the variable CLOGD_TIMEOUT. */
+/* The program finds its limit, in whole seconds, in the variable CLOGD_TIMEOUT, and the path of clogctl in CLOGCTL. */
 void program_init(struct program *program, const char *path, uint32_t limit_ms, int niceness);
 void program_add_argument(struct program *program, const char *argument);
 /* Waits for it, but not much longer than its limit, and sets the result. For any thread but the main loop's. */

@@ -2,12 +2,15 @@
 /* The runner of program.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -20,7 +23,8 @@
 #include "daemons/shared/clock.h"
 
 #define WORDS_MAX   256
-#define LINE_SIZE   320 /* leaves room for how it has failed */
+#define LINE_SIZE   320  /* leaves room for how it has failed */
+#define KILL_MS     1000 /* a process that hangs in the kernel does not end */
 #define SEARCH_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 struct run {
@@ -48,11 +52,21 @@ static size_t receive_words(char *words[WORDS_MAX + 1])
 	return count;
 }
 
+/* The clogctl that was installed with this program, wherever that is. */
+static void name_clogctl(char *variable, size_t size)
+{
+	char own[PATH_MAX] = "";
+
+	if (readlink("/proc/self/exe", own, sizeof(own) - 1) > 0)
+		(void)snprintf(variable, size, "CLOGCTL=%s/clogctl", dirname(own));
+}
+
 /* Returns 0 or an errno. */
 static int start(struct run *run, char *const *arguments, uint64_t limit_ms)
 {
 	char limit[40];
-	char *variables[] = {SEARCH_PATH, "LANG=C.UTF-8", "HOME=/root", limit, NULL};
+	char clogctl[PATH_MAX + 20] = "CLOGCTL=clogctl";
+	char *variables[] = {SEARCH_PATH, "LANG=C.UTF-8", "HOME=/root", limit, clogctl, NULL};
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
 	sigset_t signals;
@@ -63,6 +77,7 @@ static int start(struct run *run, char *const *arguments, uint64_t limit_ms)
 	    posix_spawnattr_init(&attributes))
 		return EMFILE;
 	(void)snprintf(limit, sizeof(limit), "CLOGD_TIMEOUT=%u", (unsigned int)(limit_ms / 1000));
+	name_clogctl(clogctl, sizeof(clogctl));
 	(void)posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
 	(void)posix_spawn_file_actions_adddup2(&actions, ends[1], STDERR_FILENO);
 	(void)posix_spawn_file_actions_addclose(&actions, SPAWN_FILENO);
@@ -106,19 +121,20 @@ static void take_output(struct run *run)
 }
 
 /* Not until its output ends: a mailer leaves a child behind that has it open. False: it has not ended. */
-static bool await(struct run *run, int children, uint64_t until_ms)
+static bool await(struct run *run, int signals, uint64_t until_ms)
 {
 	for (uint64_t now_ms; (now_ms = clock_now_ms()) < until_ms;) {
 		struct pollfd waits[] = {{.fd = SPAWN_FILENO, .events = POLLIN},
-					 {.fd = children, .events = POLLIN},
+					 {.fd = signals, .events = POLLIN},
 					 {.fd = run->output, .events = POLLIN}};
-		struct signalfd_siginfo ignored;
+		struct signalfd_siginfo info;
 		bool has_ended;
 
 		(void)poll(waits, 3, (int)(until_ms - now_ms));
 		if (waits[0].revents)
 			return false;
-		if (waits[1].revents && read(children, &ignored, sizeof(ignored)) < 0)
+		if (waits[1].revents &&
+		    (read(signals, &info, sizeof(info)) < 0 || info.ssi_signo != SIGCHLD))
 			return false;
 		has_ended = waitpid(run->pid, &run->status, WNOHANG) == run->pid;
 		take_output(run);
@@ -126,6 +142,37 @@ static bool await(struct run *run, int children, uint64_t until_ms)
 			return true;
 	}
 	return false;
+}
+
+/* False: there is none. */
+static bool kill_children(void)
+{
+	FILE *list = fopen("/proc/thread-self/children", "re");
+	bool has_any = false;
+	char word[16];
+
+	while (list && fscanf(list, "%15s", word) == 1) {
+		(void)kill((pid_t)strtol(word, NULL, 10), SIGKILL);
+		has_any = true;
+	}
+	if (list)
+		(void)fclose(list);
+	return has_any;
+}
+
+/*
+ * Also those that have left the process group, as under timeout(1) or setsid(1). The runner adopts all orphans, so each
+ * descendant becomes its child when the parent has been killed.
+ */
+static void kill_descendants(void)
+{
+	uint64_t until_ms = clock_now_ms() + KILL_MS;
+
+	while (kill_children() && clock_now_ms() < until_ms) {
+		clock_pause_ms(1);
+		while (waitpid(-1, NULL, WNOHANG) > 0)
+			continue;
+	}
 }
 
 static int answer(const struct run *run, const char *failure)
@@ -144,8 +191,8 @@ int program_runner_main(void)
 	struct run run = {.has_line_ended = true};
 	char failure[PROGRAM_WORDS_SIZE] = "";
 	uint64_t limit_ms;
-	sigset_t child;
-	int children;
+	sigset_t awaited;
+	int signals;
 	int error;
 
 	if (receive_words(words) < 3)
@@ -153,15 +200,17 @@ int program_runner_main(void)
 	limit_ms = strtoul(words[0], NULL, 10);
 	(void)setpriority(PRIO_PROCESS, 0, (int)strtol(words[1], NULL, 10));
 	(void)umask(022);
-	sigemptyset(&child);
-	sigaddset(&child, SIGCHLD);
+	(void)prctl(PR_SET_CHILD_SUBREAPER, 1UL);
+	sigemptyset(&awaited);
+	sigaddset(&awaited, SIGCHLD);
+	sigaddset(&awaited, SIGTERM);
 	(void)signal(SIGCHLD, SIG_DFL);
-	(void)sigprocmask(SIG_BLOCK, &child, NULL);
-	children = signalfd(-1, &child, SFD_CLOEXEC);
-	error = children < 0 ? errno : start(&run, words + 2, limit_ms);
+	(void)sigprocmask(SIG_BLOCK, &awaited, NULL);
+	signals = signalfd(-1, &awaited, SFD_CLOEXEC);
+	error = signals < 0 ? errno : start(&run, words + 2, limit_ms);
 	if (error) {
 		text_append(failure, sizeof(failure), "%s: %s", words[2], strerror(error));
-	} else if (!await(&run, children, clock_now_ms() + limit_ms)) {
+	} else if (!await(&run, signals, clock_now_ms() + limit_ms)) {
 		(void)kill(-run.pid, SIGKILL);
 		text_append(failure, sizeof(failure), "killed after %u s",
 			    (unsigned int)((limit_ms + 500) / 1000));
@@ -170,5 +219,7 @@ int program_runner_main(void)
 	} else if (WEXITSTATUS(run.status)) {
 		text_append(failure, sizeof(failure), "exit status %d", WEXITSTATUS(run.status));
 	}
+	if (*failure)
+		kill_descendants();
 	return answer(&run, failure);
 }
