@@ -55,8 +55,9 @@ const struct command check_fencing_command = {
 	.arguments = "",
 	.summary = "check on all nodes that they can fence the others",
 	.help = "Has every node that runs clogd check its 'fence-command'. With clogd-fence, each\n"
-		"reads its files for the other nodes, and asks every agent whether its device\n"
-		"answers. Nobody is fenced. The first fault is named, with its node.\n"
+		"reads its files for all nodes, asks every agent, and looks for all that would\n"
+		"make a fencing fail or do nothing; see clogd-fence(8). Nobody is fenced. The\n"
+		"first fault is named, with its node. Run it again when nodes or disks change.\n"
 		"\n"
 		"Exit status: 0 all is well; 1 a node has found a fault; 2 no daemon, or wrong\n"
 		"usage.\n"

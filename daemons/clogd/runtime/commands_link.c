@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/memory.h"
@@ -38,9 +39,12 @@ static void run(struct work *work)
 	struct command_run *command = (struct command_run *)work;
 	struct program *program = &command->program;
 
-	if (!command->refusal && command->purpose != RUN_EVENT && pacemaker_is_running())
-		command->refusal = "Pacemaker runs here, and does the fencing: remove "
-				   "'fence-command' from clogd.conf";
+	if (command->purpose != RUN_EVENT && pacemaker_is_running())
+		command->refusal = *command->runtime->options->fence_command
+					   ? "Pacemaker runs here, and does the fencing: remove "
+					     "'fence-command' from clogd.conf"
+					   : "Pacemaker runs here, and does the fencing, which "
+					     "clogd cannot check";
 	if (command->refusal)
 		text_append(program->words, sizeof(program->words), "%s", command->refusal);
 	else if (command->lacks_check)
@@ -152,6 +156,22 @@ static bool is_check(const struct proposal *proposal)
 	return is_so;
 }
 
+/* Otherwise the check would leave out a node. */
+static bool knows_all_nodes(const struct group_votes *votes)
+{
+	for (size_t i = 0; i < votes->nodes; i++)
+		if (i == VIEW_NODES_MAX || !votes->ids[i])
+			return false;
+	return true;
+}
+
+static bool is_program(const char *path)
+{
+	struct stat file;
+
+	return stat(path, &file) == 0 && S_ISREG(file.st_mode) && access(path, X_OK) == 0;
+}
+
 bool commands_link_check(struct runtime *runtime, const char *uuid, uint64_t serial,
 			 const struct proposal *proposal)
 {
@@ -173,7 +193,10 @@ bool commands_link_check(struct runtime *runtime, const char *uuid, uint64_t ser
 	if (!*path)
 		command->refusal = "its clogd has no 'fence-command': set that in clogd.conf, and "
 				   "restart clogd";
-	else if (!fence_task_can_check(path) && access(path, X_OK) != 0)
+	else if (!knows_all_nodes(votes))
+		command->refusal = "Corosync's node list has a node without a 'nodeid', or more "
+				   "nodes than clogd supports";
+	else if (!fence_task_can_check(path) && !is_program(path))
 		command->refusal = "its 'fence-command' is missing, or not executable";
 	else
 		command->lacks_check = !fence_task_can_check(path);

@@ -142,7 +142,8 @@ def power_switch_fences(lab: Lab) -> None:
         mirror.down()
 
 
-@scenario(nodes=3, **NEEDS, disks={"leg0": "64M", "leg1": "64M"}, san=San(arrays=(("leg0",), ("leg1",)), multipath=False))
+@scenario(nodes=3, **NEEDS, memory="384M", disks={"leg0": "64M", "leg1": "64M"},
+          san=San(arrays=(("leg0",), ("leg1",)), multipath=False))
 def reservations_fence(lab: Lab) -> None:
     """The node runs on, but its waiting write never lands, and it may not unfence itself without a reboot."""
     files = f"agent = fence_scsi\ndevices = {','.join(lab[1].device(leg) for leg in LEGS)}\nplug = NODE"
