@@ -59,6 +59,7 @@ static struct json_object *make_settings(const struct engine_status *status)
 	json_add_number(object, "recovery_batch", settings->recovery_batch);
 	json_add_number(object, "resync_limit", settings->resync_limit);
 	json_add_bool(object, "fencing", settings->fencing || status->fencing_on.count > 0);
+	json_add_number(object, "fence_timeout_ms", settings->fence_timeout_ms);
 	json_add_number(object, "return_after_ms", settings->return_after_ms);
 	json_add_number(object, "spare_after_ms", settings->spare_after_ms);
 	return object;
