@@ -164,6 +164,8 @@ static void a_wrong_first_leg_goes_while_its_regions_are_ordered(void **state)
 {
 	static const char *const goes[] = {IN_USE, FIRST_OUT, FIRST_OUT, IN_USE, NULL};
 	struct regionset *regions = regionset_new();
+	const struct copy_step from_first = {regions, 0};
+	const struct copy_step from_second = {regions, 1};
 
 	(void)state;
 	regionset_add_range(regions, 5, 8);
@@ -171,18 +173,18 @@ static void a_wrong_first_leg_goes_while_its_regions_are_ordered(void **state)
 	lab.text = "";
 	lab.statuses = goes;
 	lab.orders[0] = '\0';
-	assert_true(verify_copy("uuid-m", regions, 1, NULL));
+	assert_true(verify_copy("uuid-m", &from_second, 1, NULL));
 	assert_string_equal(lab.orders, "leg fail 1 uuid-m\nverify copy 5-7 uuid-m\n"
 					"leg return 1 uuid-m\n");
 	/* The first leg itself needs nothing of that. */
 	lab.orders[0] = '\0';
-	assert_true(verify_copy("uuid-m", regions, 0, NULL));
+	assert_true(verify_copy("uuid-m", &from_first, 1, NULL));
 	assert_string_equal(lab.orders, "verify copy 5-7 uuid-m\n");
 	/* Refused: nothing is copied, and there is nothing to take back. */
 	lab.status = CTL_ATTENTION;
 	lab.text = "this refusal is wanted\n";
 	lab.orders[0] = '\0';
-	assert_false(verify_copy("uuid-m", regions, 1, NULL));
+	assert_false(verify_copy("uuid-m", &from_second, 1, NULL));
 	assert_string_equal(lab.orders, "leg fail 1 uuid-m\n");
 	regionset_free(regions);
 }

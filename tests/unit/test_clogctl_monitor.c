@@ -31,7 +31,8 @@ static void a_check_is_one_line_with_its_state(void **state)
 		{SAMPLE_STATUS(SAMPLE_FINE "," SAMPLE_DIFFERS), CHECK_WARNING,
 		 "CLOGD WARNING - differs: the legs differ in 2 regions, as 'clogctl verify' found "
 		 "on "
-		 "node 3 | logs=2;;;0 ill_logs=1"},
+		 "node 3; find the right leg, and name it in 'clogctl verify --copy-from LEG "
+		 "differs' | logs=2;;;0 ill_logs=1"},
 		{SAMPLE_STATUS(SAMPLE_FINE "," SAMPLE_DEGRADED), CHECK_WARNING,
 		 "CLOGD WARNING - degraded: leg 2 of 3 is not in use since "},
 		{SAMPLE_STATUS(SAMPLE_DISKS "," SAMPLE_DEGRADED), CHECK_WARNING,

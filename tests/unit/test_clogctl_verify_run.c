@@ -31,14 +31,16 @@ static struct {
 	const char *logs;
 	const char *later_logs; /* after a pause */
 	uint64_t now_ms;
-	uint64_t differs_at; /* a byte of the second leg */
-	size_t zero_leg;     /* has zeros from byte `zeros_from` up to `zeros_to` */
+	size_t leg_count;
+	uint64_t differs_at;  /* a byte of the second leg */
+	uint64_t wrong_at[3]; /* another one, of each leg; 0: none */
+	size_t zero_leg;      /* has zeros from byte `zeros_from` up to `zeros_to` */
 	uint64_t zeros_from, zeros_to;
-	uint64_t bad_sector[2]; /* of each leg; 0: none. Any copy heals the second leg. */
+	uint64_t bad_sector[3]; /* of each leg; 0: none. Any copy heals the second leg. */
 	char copied[256];       /* regions, as the daemon was asked */
 	char read[256];         /* whose legs were looked for */
 	char said[1024];        /* to the daemon, of results */
-	uint8_t legs[2][VERIFIER_PIECE_BYTES];
+	uint8_t legs[3][VERIFIER_PIECE_BYTES];
 } lab;
 
 /* --- the daemon --- */
@@ -63,11 +65,12 @@ int client_ask(const char *line, struct answer *answer)
 int leg_reader_find(const char *uuid, struct leg_reader *reader)
 {
 	*reader = (struct leg_reader){
-		.bytes = LEG_BYTES, .digest = 1, .count = 2, .sector_bytes = 512};
+		.bytes = LEG_BYTES, .digest = 1, .count = lab.leg_count, .sector_bytes = 512};
 	text_append(lab.read, sizeof(lab.read), "%s ", uuid);
 	strcpy(reader->uuid, uuid);
 	strcpy(reader->legs[0].name, "/dev/a");
 	strcpy(reader->legs[1].name, "/dev/b");
+	strcpy(reader->legs[2].name, "/dev/c");
 	return 0;
 }
 
@@ -111,10 +114,13 @@ const uint8_t *const *leg_reader_read(struct leg_reader *reader, uint64_t offset
 	if (lab.differs_at >= offset && lab.differs_at < offset + bytes)
 		lab.legs[1][lab.differs_at - offset]++;
 	reader->failed_legs = 0;
-	for (size_t leg = 0; leg < 2; leg++) {
+	for (size_t leg = 0; leg < lab.leg_count; leg++) {
 		uint64_t bad = lab.bad_sector[leg] * 512;
 
 		reader->contents[leg] = lab.legs[leg];
+		if (lab.wrong_at[leg] && lab.wrong_at[leg] >= offset &&
+		    lab.wrong_at[leg] < offset + bytes)
+			lab.legs[leg][lab.wrong_at[leg] - offset] = (uint8_t)(100 + leg);
 		if (!bad || bad < offset || bad >= offset + bytes)
 			continue;
 		memset(lab.legs[leg], 0, bytes);
@@ -193,9 +199,10 @@ static int begin(void **state)
 {
 	(void)state;
 	strcpy(directory + sizeof(directory) - 7, "XXXXXX");
+	memset(&lab, 0, sizeof(lab));
+	lab.leg_count = 2;
 	lab.now_ms = 5000;
 	lab.differs_at = LEG_BYTES;
-	lab.zeros_to = lab.bad_sector[0] = lab.bad_sector[1] = 0;
 	return mkdtemp(directory) ? setenv("STATE_DIRECTORY", directory, 1) : -1;
 }
 
@@ -309,12 +316,12 @@ static void zeros_are_reported_and_repaired(void **state)
 	assert_says(text, "\"zeroed\":2,");
 	assert_says(text, "\"discarded\":0,");
 	assert_says(text, "\"proven\":true,\"zeroed\":true}");
-	assert_int_equal(run("--copy m", text, sizeof(text)), CTL_ATTENTION);
+	assert_int_equal(run("--copy-from 1 m", text, sizeof(text)), CTL_ATTENTION);
 	assert_string_equal(lab.copied, "5-6 uuid-m");
 	assert_says(lab.said, " 128 0 0 0 0 uuid-m\n");
 }
 
-static void zeros_on_the_first_leg_are_copied_only_if_it_is_named(void **state)
+static void one_of_two_legs_is_copied_only_if_it_is_named(void **state)
 {
 	char text[4096];
 
@@ -324,11 +331,56 @@ static void zeros_on_the_first_leg_are_copied_only_if_it_is_named(void **state)
 	assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
 	assert_says(text, "/dev/a has only zeros, unlike /dev/b\n");
 	assert_int_equal(run("--copy m", text, sizeof(text)), CTL_ATTENTION);
-	assert_string_equal(lab.copied, "9-9 uuid-m");
-	assert_says(text, "m: 2 regions are not copied, because the zeros are on the first leg");
-	assert_says(lab.said, " 128 2 0 0 0 uuid-m\n");
+	assert_string_equal(lab.copied, "");
+	assert_says(text, "m: 3 regions are not copied, because no majority");
+	assert_int_equal(run("--copy --force m", text, sizeof(text)), CTL_USAGE);
 	assert_int_equal(run("--copy-from /dev/a m", text, sizeof(text)), CTL_ATTENTION);
-	assert_string_equal(lab.copied, "5-6 uuid-m");
+	assert_string_equal(lab.copied, "5-6,9-9 uuid-m");
+}
+
+/* The daemon of the sample does not change legs, so only the first one can be the source. */
+static void the_first_leg_is_copied_only_where_the_majority_agrees(void **state)
+{
+	enum {
+		AT = 5 * REGION_BYTES,
+		NEXT = AT + DIFFERENCE_BLOCK_BYTES,
+		THIRD = AT + 2 * DIFFERENCE_BLOCK_BYTES
+	};
+	static const struct {
+		const char *words;
+		uint64_t wrong_at[3];
+		uint64_t bad_sector; /* of the third leg */
+		const char *refusal; /* NULL: the region is copied */
+	} cases[] = {
+		{"--copy m", {0, AT, 0}, 0, NULL},
+		{"--copy m", {0, AT, NEXT}, 0, NULL},
+		{"--copy m", {0, AT, 0}, NEXT / 512, NULL},
+		{"--copy m", {AT, 0, 0}, 0, "the first leg is the wrong one"},
+		{"--copy m", {AT, 0, 0}, NEXT / 512, "the first leg is the wrong one"},
+		{"--copy m", {AT, 0, 0}, AT / 512, "no majority"},
+		{"--copy m", {0, AT, AT}, 0, "no majority"},
+		{"--copy m", {AT, NEXT, THIRD}, 0, "each leg is wrong in some block"},
+		{"--copy-from 1 m", {0, AT, AT}, 0, NULL},
+		{"--copy-from 1 m",
+		 {AT, 0, 0},
+		 0,
+		 "most legs of m agree against /dev/a in 1 region"},
+		{"--copy-from 1 --force m", {AT, 0, 0}, 0, NULL},
+	};
+	char text[4096];
+
+	(void)state;
+	lab.later_logs = lab.logs = SAMPLE_STATUS(LOG("m", "[2]", 0));
+	lab.leg_count = 3;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		memcpy(lab.wrong_at, cases[i].wrong_at, sizeof(lab.wrong_at));
+		lab.bad_sector[2] = cases[i].bad_sector;
+		assert_int_equal(run("m", text, sizeof(text)), CTL_ATTENTION);
+		assert_int_equal(run(cases[i].words, text, sizeof(text)), CTL_ATTENTION);
+		assert_string_equal(lab.copied, cases[i].refusal ? "" : "5-5 uuid-m");
+		assert_says(text,
+			    cases[i].refusal ? cases[i].refusal : "1 region is copied from /dev/a");
+	}
 }
 
 static void bad_sectors_are_named_and_hide_no_difference(void **state)
@@ -413,8 +465,10 @@ int main(void)
 			a_terminal_shows_how_far_it_is_how_fast_and_how_long_it_takes, begin, end),
 		cmocka_unit_test_setup_teardown(a_suspend_in_passing_is_waited_for, begin, end),
 		cmocka_unit_test_setup_teardown(zeros_are_reported_and_repaired, begin, end),
+		cmocka_unit_test_setup_teardown(one_of_two_legs_is_copied_only_if_it_is_named,
+						begin, end),
 		cmocka_unit_test_setup_teardown(
-			zeros_on_the_first_leg_are_copied_only_if_it_is_named, begin, end),
+			the_first_leg_is_copied_only_where_the_majority_agrees, begin, end),
 		cmocka_unit_test_setup_teardown(bad_sectors_are_named_and_hide_no_difference, begin,
 						end),
 		cmocka_unit_test_setup_teardown(

@@ -239,6 +239,33 @@ static void a_spare_takes_the_place_of_a_leg_that_does_not_come_back(void **stat
 	assert_int_equal(legs_decide(&question, &change), LEGS_STAY);
 }
 
+/* Legs 1 and 2 are in use, leg 3 is missing, and disk 4 is a spare. */
+static void no_resync_begins_by_itself_over_legs_that_differ(void **state)
+{
+	struct legs_entry change;
+
+	(void)state;
+	for (uint8_t place = 2; place < 4; place++) {
+		enum legs_reason reason = place == 2 ? LEGS_TAKE_BACK : LEGS_SPARE;
+
+		begin(4);
+		record.entry.spares = question.spares = 1;
+		record.entry.stale = 1 << 3;
+		record.entry.layout.count = record.entry.layout.complete = 2;
+		question.lost_ms = HOUR;
+		fail_everywhere(place == 2 ? 0 : 1 << 2);
+		assert_int_equal(legs_decide(&question, &change), reason);
+		question.legs_differ = true;
+		assert_int_equal(legs_decide(&question, &change), LEGS_STAY);
+		record.entry.readd = (uint16_t)(1U << place);
+		assert_int_equal(legs_decide(&question, &change), reason);
+		/* The only complete leg is the source in any case. */
+		record.entry.readd = 0;
+		record.entry.layout.count = record.entry.layout.complete = 1;
+		assert_int_equal(legs_decide(&question, &change), LEGS_TAKE_BACK);
+	}
+}
+
 static void a_leg_that_comes_back_in_time_needs_no_spare(void **state)
 {
 	struct legs_entry change;
@@ -359,6 +386,7 @@ int main(void)
 		cmocka_unit_test(a_leg_that_works_again_is_taken_back_and_copied),
 		cmocka_unit_test(failures_of_long_ago_do_not_delay_a_return),
 		cmocka_unit_test(a_spare_takes_the_place_of_a_leg_that_does_not_come_back),
+		cmocka_unit_test(no_resync_begins_by_itself_over_legs_that_differ),
 		cmocka_unit_test(a_leg_that_comes_back_in_time_needs_no_spare),
 		cmocka_unit_test(both_times_are_as_they_are_set),
 		cmocka_unit_test(a_leg_that_keeps_failing_is_taken_back_ever_later),

@@ -128,6 +128,17 @@ static bool is_stale(const struct legs_question *question, uint8_t place)
 	return question->record->entry.stale & (1U << place);
 }
 
+/*
+ * The resync of a leg copies the first leg over all others. While these differ, that might destroy the right data, and the mirror
+ * is still redundant. So only the administrator brings a leg into use then.
+ */
+static bool waits_for_equal_legs(const struct legs_question *question,
+				 const struct legs_layout *layout, uint8_t place)
+{
+	return question->legs_differ && layout->complete > 1 &&
+	       !(question->record->entry.readd & (1U << place));
+}
+
 static bool add_working(const struct legs_question *question, bool stale,
 			struct legs_layout *layout)
 {
@@ -137,7 +148,8 @@ static bool add_working(const struct legs_question *question, bool stale,
 	     place++)
 		if (!legs_uses(&question->record->entry.layout, place) &&
 		    is_stale(question, place) == stale && !is_offline(question, place) &&
-		    works_everywhere(question, place))
+		    works_everywhere(question, place) &&
+		    !waits_for_equal_legs(question, layout, place))
 			layout->places[layout->count++] = place;
 	return layout->count > before;
 }

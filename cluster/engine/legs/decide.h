@@ -28,6 +28,7 @@ struct legs_question {
 	/* NULL: the administrator's table is in use, and only its first leg is known to have all data. */
 	const struct mirror_record *record;
 	bool in_sync;      /* no region is out of sync */
+	bool legs_differ;  /* as the last comparison has found */
 	uint64_t lost_ms;  /* how long a leg has been missing that is not offline */
 	uint64_t whole_ms; /* how long none has */
 	uint64_t copy_ms;  /* the predicted duration of the whole resync */

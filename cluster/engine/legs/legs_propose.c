@@ -6,6 +6,7 @@
 #include "cluster/engine/legs/legs_internal.h"
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
 #include "cluster/state/record/wire_legs.h"
@@ -368,6 +369,7 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		/* While the state is still about the former legs, it says nothing about one that is back. */
 		.in_sync = legs_is_in_sync(state) && !legs_are_partly_used(engine, state) &&
 			   (!record || record->entry.layout.devices_id == state->devices_id),
+		.legs_differ = comparisons_have_differences(engine, watch->uuid),
 		.lost_ms = held_for_ms(engine, lacks_leg, &watch->proposal.lost_ms),
 		.whole_ms = whole_ms,
 		.copy_ms = copy_takes_ms(engine, watch, state),

@@ -123,6 +123,14 @@ static bool gives_up_redundancy(const struct legs_entry *present, const struct l
 	       moved->layout.count == 1 && legs_lost(moved);
 }
 
+/* The change begins a resync, while several legs stay that have all data. */
+static bool copies_over_complete_leg(const struct legs_entry *moved,
+				     const struct legs_entry *change, bool grows)
+{
+	return moved->layout.complete > 1 &&
+	       (grows || legs_places_in_use(&change->layout) & ~legs_places_in_use(&moved->layout));
+}
+
 static struct objection plan(struct engine *engine, const struct regionlog *state,
 			     const struct redefinition *redefinition, struct legs_entry *change)
 {
@@ -152,6 +160,11 @@ static struct objection plan(struct engine *engine, const struct regionlog *stat
 					 change);
 	else
 		objection = plan_plain_table(&moved.entry, shape, grows, change);
+	if (comparisons_have_differences(engine, state->uuid) &&
+	    copies_over_complete_leg(&moved.entry, change, grows))
+		return for_good(
+			"its legs differ, as 'clogctl verify' found, and the first one would be "
+			"copied over the others: run 'clogctl verify --copy' first");
 	change->region_count = shape->size_sectors / state->region_size_sectors +
 			       (shape->size_sectors % state->region_size_sectors != 0);
 	if (change->region_count > LOGARGS_REGIONS_MAX)
@@ -262,7 +275,7 @@ bool legs_redefine(struct engine *engine, const char *uuid, const struct redefin
 		legs_start_afresh(engine, watch);
 	if (LEGS_PLACES(redefinition_new_places(redefinition)) &
 	    legs_places_in_use(&change->layout))
-		comparisons_forget_unreadable(engine, uuid);
+		comparisons_forget_findings(engine, uuid);
 	watch->log.has_failed = false;
 	legs_want_layout(engine, watch);
 	return true;

@@ -25,6 +25,13 @@ const struct comparison *comparisons_find(const struct engine *engine, const cha
 	return record ? &record->last : NULL;
 }
 
+bool comparisons_have_differences(const struct engine *engine, const char *uuid)
+{
+	const struct comparison *last = comparisons_find(engine, uuid);
+
+	return last && last->differing;
+}
+
 /* NULL: there are too many. */
 static struct compared *need(struct engine *engine, const char *uuid)
 {
@@ -85,15 +92,15 @@ int comparisons_add(struct engine *engine, const char *uuid, const struct compar
 	return 0;
 }
 
-void comparisons_forget_unreadable(struct engine *engine, const char *uuid)
+void comparisons_forget_findings(struct engine *engine, const char *uuid)
 {
 	struct compared *record = mirror_find(engine, uuid)->compared;
 	struct comparison later;
 
-	if (!record || !record->last.unreadable)
+	if (!record || !(record->last.unreadable || record->last.differing))
 		return;
 	later = record->last;
-	later.unreadable = 0;
+	later.unreadable = later.differing = 0;
 	later.said_s++;
 	take(engine, record, &later);
 }

@@ -19,12 +19,20 @@ struct wire_op;
 
 /* NULL: none is known. */
 const struct comparison *comparisons_find(const struct engine *engine, const char *uuid);
+/*
+ * The last comparison has left differences. The kernel resyncs from the first leg to all others, so a resync for one leg could
+ * destroy the right data on another.
+ */
+bool comparisons_have_differences(const struct engine *engine, const char *uuid);
 /* For SAVED_COMPARISON, and as engine_compared(). */
 void comparisons_recall(struct engine *engine, const char *uuid,
 			const struct comparison *comparison);
 int comparisons_add(struct engine *engine, const char *uuid, const struct comparison *comparison);
-/* A full resync begins, which rewrites all bad sectors or names them. To be called on all nodes at the same position. */
-void comparisons_forget_unreadable(struct engine *engine, const char *uuid);
+/*
+ * A full resync begins, which makes the legs equal, and rewrites all bad sectors or names them. To be called on all nodes at
+ * the same position.
+ */
+void comparisons_forget_findings(struct engine *engine, const char *uuid);
 
 /* An OP_COMPARED was ordered. */
 void comparisons_hear(struct engine *engine, const struct wire_op *op);

@@ -18,6 +18,7 @@ enum {
 	OPTION_JSON,
 	OPTION_COPY,
 	OPTION_COPY_FROM,
+	OPTION_FORCE,
 	OPTION_FULL,
 	OPTION_ALL
 };
@@ -28,6 +29,7 @@ static const struct option options[] = {
 	{"json", no_argument, NULL, OPTION_JSON},
 	{"copy", no_argument, NULL, OPTION_COPY},
 	{"copy-from", required_argument, NULL, OPTION_COPY_FROM},
+	{"force", no_argument, NULL, OPTION_FORCE},
 	{"full", no_argument, NULL, OPTION_FULL},
 	{"all", no_argument, NULL, OPTION_ALL},
 	{NULL, 0, NULL, 0},
@@ -87,7 +89,7 @@ static int verify(const struct status *status, const struct what *what)
 	struct turn *turns = make_turns(status);
 	int exit_status = CTL_FINE;
 
-	verify_log_catch_signals();
+	verify_log_catch_signals(true);
 	for (size_t i = 0; i < status->log_count; i++)
 		if ((!what->all || is_ours(status, turns[i].log)) &&
 		    verify_log(turns[i].log, &what->how) != CTL_FINE)
@@ -145,9 +147,12 @@ static int parse(const struct command *command, int argc, char **argv, struct wh
 			what->how.copies || option == OPTION_COPY || option == OPTION_COPY_FROM;
 		if (option == OPTION_COPY_FROM)
 			what->how.source = optarg;
+		what->how.is_forced |= option == OPTION_FORCE;
 		what->how.reads_unwritten |= option == OPTION_FULL;
 		what->all = what->all || option == OPTION_ALL;
 	}
+	if (what->how.is_forced && !what->how.source)
+		return command_fail(command, "'--force' needs '--copy-from' and the right leg");
 	if (what->all && optind < argc)
 		return command_fail(command, "'--all' goes without names: unexpected argument '%s'",
 				    argv[optind]);
@@ -164,7 +169,7 @@ static bool is_changing_here(const struct log_status *log)
 
 static int run(const struct command *command, int argc, char **argv)
 {
-	struct what what = {.how.end_ms = UINT64_MAX};
+	struct what what = {.how = {.command = command, .end_ms = UINT64_MAX}};
 	struct json_object *object;
 	struct status status;
 	int failed = parse(command, argc, argv, &what);
@@ -201,13 +206,13 @@ const struct command verify_command = {
 		"as long as the read took, so that others can use the disks. When it is\n"
 		"interrupted or out of time, the next run continues at the same place.\n"
 		"\n"
-		"  --copy        at the end, copy the first leg of the mirror's table to the\n"
-		"                others where they differ, and rewrite bad sectors from a leg\n"
-		"                that can read them, while applications continue\n"
+		"  --copy        at the end, give all legs the data that most of them have, and\n"
+		"                rewrite bad sectors, while applications continue. Where there is\n"
+		"                no majority, as with two legs, differences are left alone\n"
 		"  --copy-from LEG\n"
-		"                the same with another leg, because the first one is wrong;\n"
-		"                requires 'replace-legs = on'. LEG is its number, or any name\n"
-		"                of its disk\n"
+		"                the same, but LEG has the right data. LEG is its number, or any\n"
+		"                name of its disk\n"
+		"  --force       do not ask if most legs agree against LEG\n"
 		"  --limit RATE  read up to RATE bytes per second of each leg instead, such as\n"
 		"                100M\n"
 		"  --for TIME    stop after that time, for example 90s, 30m or 6h\n"

@@ -150,6 +150,21 @@ uint16_t differences_zero_legs(const struct differences *differences)
 	return zero_legs;
 }
 
+int differences_outvoted(const uint8_t *const *legs, size_t leg_count, uint16_t abstaining,
+			 size_t offset, size_t bytes)
+{
+	const struct place place = {legs, leg_count, offset, bytes};
+	unsigned int voters = ((1U << leg_count) - 1) & ~(unsigned int)abstaining;
+
+	for (size_t leg = 0; leg < leg_count; leg++) {
+		uint16_t others = others_than(&place, leg);
+
+		if (2 * __builtin_popcount(others & voters) < __builtin_popcount(voters))
+			return others;
+	}
+	return DIFFERENCE_TIED;
+}
+
 void differences_free(struct differences *differences)
 {
 	free(differences->entries);

@@ -9,6 +9,7 @@
 
 #define DIFFERENCE_BLOCK_BYTES 4096
 #define DIFFERENCE_LEGS_MAX    16
+#define DIFFERENCE_TIED        (-1)
 
 struct difference {
 	uint32_t block; /* of its region; the last of a mirror may be shorter */
@@ -32,6 +33,12 @@ void differences_find(struct differences *differences, const uint8_t *const *leg
 void differences_keep_steady(struct differences *differences, const struct differences *again);
 /* The legs that have zeros in place of the others' data, as bits. 0 if there is any other difference, or none at all. */
 uint16_t differences_zero_legs(const struct differences *differences);
+/*
+ * The legs that differ in these bytes from what more than half of the legs have, as bits; or DIFFERENCE_TIED if there is no such
+ * majority. The legs `abstaining` are not counted.
+ */
+int differences_outvoted(const uint8_t *const *legs, size_t leg_count, uint16_t abstaining,
+			 size_t offset, size_t bytes);
 void differences_free(struct differences *differences);
 
 #endif

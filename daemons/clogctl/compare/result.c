@@ -10,9 +10,8 @@
 
 #include "common/memory.h"
 
-#define FIRST_LINE   "clogctl verify 1"
-#define ZEROED_FIRST "zeroed-first"
-#define WORD_SIZE    32
+#define FIRST_LINE "clogctl verify 1"
+#define WORD_SIZE  32
 
 static const char *const kind_names[FINDING_KINDS] = {
 	[FINDING_DIFFERS] = "differs",   [FINDING_UNPROVEN] = "unproven",
@@ -25,14 +24,12 @@ void result_init(struct result *result)
 	*result = (struct result){0};
 	for (size_t kind = 0; kind < FINDING_KINDS; kind++)
 		result->found[kind] = regionset_new();
-	result->zeroed_first = regionset_new();
 }
 
 void result_free(struct result *result)
 {
 	for (size_t kind = 0; kind < FINDING_KINDS; kind++)
 		regionset_free(result->found[kind]);
-	regionset_free(result->zeroed_first);
 	*result = (struct result){0};
 }
 
@@ -56,7 +53,6 @@ void result_go_back(struct result *result, uint64_t place)
 	result->place = place;
 	for (size_t kind = 0; kind < FINDING_KINDS; kind++)
 		regionset_remove_range(result->found[kind], place, UINT64_C(1) << 32);
-	regionset_remove_range(result->zeroed_first, place, UINT64_C(1) << 32);
 }
 
 void result_read_again(struct result *result, uint64_t place)
@@ -125,9 +121,6 @@ void result_encode(const struct result *result, struct bytes_buffer *text)
 		put_regions(text, result->found[kind]);
 		put(text, "\n");
 	}
-	put(text, ZEROED_FIRST);
-	put_regions(text, result->zeroed_first);
-	put(text, "\n");
 }
 
 /* A number and what follows it. */
@@ -203,8 +196,6 @@ static bool take_line(char *line, struct result *result)
 	/* Version 1.0 saved zeros under this name if discards might have left them. */
 	if (is_named(line, "discarded"))
 		return take_regions(line + length, result->regions, result->found[FINDING_ZEROED]);
-	if (is_named(line, ZEROED_FIRST))
-		return take_regions(line + length, result->regions, result->zeroed_first);
 	return true;
 }
 

@@ -19,8 +19,6 @@ struct result {
 	uint64_t begun_s;                       /* Unix time */
 	uint64_t ended_s;                       /* of its last part */
 	struct regionset *found[FINDING_KINDS]; /* owned */
-	/* Owned. Of the zeroed and unproven regions, those that differ only by zeros and have some of these on the first leg. */
-	struct regionset *zeroed_first;
 };
 
 void result_init(struct result *result);

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemons/clogctl/compare/bad_sectors.h"
+#include "daemons/clogctl/compare/majority.h"
 #include "daemons/clogctl/compare/result.h"
 #include "daemons/clogctl/legs/leg_name.h"
 #include "daemons/shared/device_node.h"
@@ -89,19 +89,31 @@ static bool load_result(const struct log_status *log, const struct leg_reader *r
 	return false;
 }
 
-static void find_only_copy(const struct log_status *log, struct leg_reader *reader, size_t leg,
-			   const struct regionset *regions, char *text, size_t size)
+static void find_need(const struct log_status *log, struct leg_reader *reader, size_t leg,
+		      const struct regionset *regions, char *text, size_t size)
 {
-	struct bad_sectors bad;
+	struct majority majority;
 
 	for (uint64_t region = regionset_next(regions, 0); region != REGION_NONE && !*text;
 	     region = regionset_next(regions, region + 1)) {
-		(void)bad_sectors_find(reader, region, log->region_bytes, &bad);
-		if (bad.needed_legs & (1U << leg))
+		(void)majority_find(reader, region, log->region_bytes, &majority);
+		if (majority.bad.needed_legs & (1U << leg))
 			(void)snprintf(text, size,
 				       "no other leg can read sector %" PRIu64
 				       ": run 'clogctl verify --copy %s' first",
-				       bad.only_copy[leg], log->title);
+				       majority.bad.only_copy[leg], log->title);
+		else if (majority.is_tied)
+			(void)snprintf(
+				text, size,
+				"the legs differ in region %" PRIu64
+				", and this one may be the right one: name the right leg with "
+				"'clogctl verify --copy-from LEG %s' first",
+				region, log->title);
+		else if (majority.outvoted_legs & ~(1U << leg))
+			(void)snprintf(text, size,
+				       "another leg is wrong in region %" PRIu64
+				       ": run 'clogctl verify --copy %s' first",
+				       region, log->title);
 	}
 }
 
@@ -113,14 +125,20 @@ bool verify_legs_is_needed(const struct log_status *log, size_t place, char *tex
 
 	*text = '\0';
 	/* "verify" could not help while a leg is incomplete, and a leg that fails is of no use anyway. */
-	if (!log->verified.unreadable || place >= log->leg_count ||
+	if (!(log->verified.unreadable || log->verified.differing) || place >= log->leg_count ||
 	    log->legs[place].failing_on.count || log->in_sync < log->regions ||
 	    leg_reader_find(log->uuid, &reader))
 		return false;
 	leg = leg_in_place(log, &reader, place);
 	if (leg < reader.count && load_result(log, &reader, &result)) {
-		find_only_copy(log, &reader, leg, result.found[FINDING_UNREADABLE], text, size);
+		for (size_t kind = 0; kind < FINDING_KINDS; kind++)
+			find_need(log, &reader, leg, result.found[kind], text, size);
 		result_free(&result);
+	} else if (leg < reader.count && reader.count > 1 && log->verified.differing) {
+		(void)snprintf(text, size,
+			       "the legs differ, and this one may be the right one: run 'clogctl "
+			       "verify --copy %s' on this node first",
+			       log->title);
 	} else if (leg < reader.count && reader.count == 2) {
 		(void)snprintf(text, size,
 			       "'clogctl verify' has found bad sectors, of which this leg may have "
@@ -129,4 +147,16 @@ bool verify_legs_is_needed(const struct log_status *log, size_t place, char *tex
 	}
 	leg_reader_free(&reader);
 	return *text;
+}
+
+bool verify_legs_may_return(struct guard *guard, const struct log_status *log, size_t place)
+{
+	if (log->verified.differing && log_legs_in_use(log) > 1 && place < log->leg_count &&
+	    !leg_is_in_use(&log->legs[place]))
+		guard_add_loss(
+			guard,
+			"the legs of %s differ, and a resync would overwrite the others with the "
+			"first, which may be wrong ('clogctl verify --copy %s' avoids that)",
+			log->title, log->title);
+	return guard_allows(guard);
 }

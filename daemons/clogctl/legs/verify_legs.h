@@ -7,6 +7,7 @@
 #define CLOGD_CLOGCTL_VERIFY_LEGS_H
 
 #include "daemons/clogctl/answers/status.h"
+#include "daemons/clogctl/cli/guard.h"
 #include "daemons/clogctl/compare/leg_reader.h"
 
 #define VERIFY_LEGS_REASON_SIZE 512
@@ -20,9 +21,11 @@ const char *verify_legs_name(const struct log_status *log, const struct leg_read
 size_t verify_legs_find(const struct log_status *log, const struct leg_reader *reader,
 			const char *word);
 /*
- * True, with the reason and advice in `text`: "verify" has found bad sectors, and the leg in that place has the only readable copy
- * of one, or may have. Reads these regions again.
+ * True, with the reason and advice in `text`: "verify" has found bad sectors or differences, and the other legs are not known to
+ * have the right data there without the leg in that place. Reads these regions again.
  */
 bool verify_legs_is_needed(const struct log_status *log, size_t place, char *text, size_t size);
+/* Whether the guard allows the resync of the leg in that place, which copies the first leg over others that may be right. */
+bool verify_legs_may_return(struct guard *guard, const struct log_status *log, size_t place);
 
 #endif

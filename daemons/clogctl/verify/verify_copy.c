@@ -79,30 +79,42 @@ int verify_copy_find_overwritten(const char *uuid)
 	return __builtin_ffs(places);
 }
 
-/*
- * The kernel copies from the first leg in use. So the legs before the right one are taken out of use, and lack these
- * regions when they come back.
- */
-bool verify_copy(const char *uuid, const struct regionset *regions, uint16_t passed_over, FILE *out)
+/* `taken` gets the places whose order stands. */
+static bool take_out(struct leg_order *order, const char *uuid, uint16_t places, uint16_t *taken)
 {
-	struct leg_order order = {.command = &command, .done = out, .out = true};
-	uint16_t taken = 0;
 	bool is_done = true;
 
 	for (uint32_t place = 0; is_done && place < LEGS_MAX; place++) {
-		if (!(passed_over & PLACE_BIT(place)))
+		if (!(places & ~*taken & PLACE_BIT(place)))
 			continue;
-		order.number = place + 1;
-		is_done = leg_order_run(&order, uuid) == CTL_FINE;
-		if (order.is_sent)
-			taken |= PLACE_BIT(place);
+		order->number = place + 1;
+		is_done = leg_order_run(order, uuid) == CTL_FINE;
+		if (order->is_sent)
+			*taken |= PLACE_BIT(place);
 	}
-	is_done = is_done && order_copy(uuid, regions);
+	return is_done;
+}
+
+/*
+ * The kernel copies from the first leg in use. So the legs before the right one are taken out of use, and lack these regions when
+ * they come back. Their return also copies what was written meanwhile to all legs. So no leg returns before the last step, whose
+ * source has got the right data in all earlier ones.
+ */
+size_t verify_copy(const char *uuid, const struct copy_step *steps, size_t count, FILE *out)
+{
+	struct leg_order order = {.command = &command, .done = out, .out = true};
+	uint16_t taken = 0;
+	size_t done = 0;
+
+	while (done < count && (done == 0 || verify_copy_wait(uuid)) &&
+	       take_out(&order, uuid, steps[done].passed_over, &taken) &&
+	       order_copy(uuid, steps[done].regions))
+		done++;
 	order.out = false;
 	for (order.number = LEGS_MAX; order.number > 0; order.number--)
 		if (taken & PLACE_BIT(order.number - 1))
 			(void)leg_order_run(&order, uuid);
-	return is_done;
+	return done;
 }
 
 bool verify_copy_wait(const char *uuid)

@@ -12,12 +12,18 @@
 
 /* "3-3,5-9", as many as fit, from that region on. Returns the region to continue with, or REGION_NONE. */
 uint64_t verify_copy_list(const struct regionset *regions, uint64_t from, char *text, size_t size);
+
+/* A copy from the first leg in use that is not among the places `passed_over`, a bit each, to the others. */
+struct copy_step {
+	const struct regionset *regions;
+	uint16_t passed_over; /* includes those of the step before */
+};
+
 /*
- * From the first leg in use that is not among the places `passed_over`, a bit each, to the others. False when the daemons refuse.
- * What becomes of those legs meanwhile is said on `out`, or nowhere.
+ * Orders each step when the one before has ended. Returns how many were ordered: fewer than `count` if the daemons refuse, or a
+ * copy takes minutes. What becomes of the legs that are passed over is said on `out`, or nowhere.
  */
-bool verify_copy(const char *uuid, const struct regionset *regions, uint16_t passed_over,
-		 FILE *out);
+size_t verify_copy(const char *uuid, const struct copy_step *steps, size_t count, FILE *out);
 /* Waits for the end of a copy that was just ordered. False: it has not ended within minutes. */
 bool verify_copy_wait(const char *uuid);
 /*

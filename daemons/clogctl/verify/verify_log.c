@@ -3,24 +3,19 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <signal.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "cluster/state/record/disk_set.h"
 #include "common/text_append.h"
 #include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/compare/bad_sectors.h"
-#include "daemons/clogctl/compare/leg_reader.h"
 #include "daemons/clogctl/compare/pace.h"
-#include "daemons/clogctl/compare/result.h"
 #include "daemons/clogctl/legs/verify_legs.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/verify_text.h"
-#include "daemons/clogctl/verify/verify_copy.h"
+#include "daemons/clogctl/verify/verify_internal.h"
 
 #define BATCH_MS       200 /* so long the legs are open at once: meanwhile they cannot be removed */
 #define PROGRESS_MS    500
@@ -28,48 +23,6 @@
 #define UNREADABLE_MAX 16  /* regions that are bad all over: then a leg is taken for broken */
 #define LEGS_TEXT_SIZE 768
 #define MS_PER_S       1000
-
-struct session {
-	const struct log_status *log;
-	const struct verify_options *options;
-	struct leg_reader legs;
-	size_t source; /* the leg that is right where others differ */
-	const char *names[MIRROR_LEGS_MAX];
-	struct result result;
-	struct verifier *verifier;
-	uint64_t bytes_read; /* of each leg */
-	uint64_t begun_ms;
-	uint64_t begun_at; /* in bytes of the mirror */
-	uint64_t first_region;
-	bool leg_failed;   /* or the mirror has other legs now, perhaps for that */
-	uint64_t said_ms;  /* the progress */
-	bool has_progress; /* on the terminal's last line */
-	size_t findings;
-	size_t failed_regions;      /* with more bad sectors than could be read around */
-	struct json_object *object; /* for programs; or NULL */
-	struct json_object *places, *bad_sectors; /* members of it */
-};
-
-/* --- time and signals --- */
-
-static sigset_t end_signals(void)
-{
-	sigset_t set;
-
-	(void)sigemptyset(&set);
-	(void)sigaddset(&set, SIGINT);
-	(void)sigaddset(&set, SIGTERM);
-	(void)sigaddset(&set, SIGHUP);
-	return set;
-}
-
-/* Held back, and taken where the place is known. */
-void verify_log_catch_signals(void)
-{
-	sigset_t set = end_signals();
-
-	(void)sigprocmask(SIG_BLOCK, &set, NULL);
-}
 
 uint64_t verify_log_now_ms(void)
 {
@@ -79,28 +32,7 @@ uint64_t verify_log_now_ms(void)
 	return (uint64_t)now.tv_sec * MS_PER_S + (uint64_t)now.tv_nsec / 1000000;
 }
 
-/* Waits, and returns true when a signal asks for the end. It remains pending, for the next mirror. */
-static bool rest(uint64_t ms)
-{
-	struct timespec time = {(time_t)(ms / MS_PER_S), (long)(ms % MS_PER_S) * 1000000};
-	sigset_t set = end_signals();
-	int number;
-
-	while ((number = sigtimedwait(&set, NULL, &time)) < 0 && errno == EINTR)
-		;
-	if (number > 0)
-		(void)raise(number);
-	return number > 0;
-}
-
 /* --- what is said --- */
-
-static void clear_progress(struct session *session)
-{
-	if (session->has_progress)
-		fputs(TEXT_CLEAR_LINE, stderr);
-	session->has_progress = false;
-}
 
 static void show_progress(struct session *session)
 {
@@ -123,23 +55,6 @@ static void show_progress(struct session *session)
 		speed, left);
 }
 
-/* About the mirror as a whole: why it was not compared, or not to the end. */
-static void __attribute__((format(printf, 2, 3)))
-say(struct session *session, const char *format, ...)
-{
-	char text[1024];
-	va_list values;
-
-	va_start(values, format);
-	(void)vsnprintf(text, sizeof(text), format, values);
-	va_end(values);
-	clear_progress(session);
-	if (session->object)
-		json_object_object_add(session->object, "reason", json_object_new_string(text));
-	else
-		printf("%s: %s\n", session->log->title, text);
-}
-
 static struct verify_subject subject_of(const struct session *session)
 {
 	return (struct verify_subject){
@@ -156,9 +71,9 @@ static struct verify_subject subject_of(const struct session *session)
 /* Counts one more. False: enough have been told. */
 static bool may_tell_finding(struct session *session)
 {
-	clear_progress(session);
+	verify_clear_progress(session);
 	if (session->findings++ == FINDINGS_MAX)
-		say(session, "further differences are only counted");
+		verify_say(session, "further differences are only counted");
 	return session->findings <= FINDINGS_MAX;
 }
 
@@ -276,12 +191,8 @@ static void port_found(void *context, const struct finding *finding)
 {
 	struct session *session = context;
 	struct verify_subject subject = subject_of(session);
-	bool differs = finding->kind == FINDING_ZEROED || finding->kind == FINDING_UNPROVEN;
-	uint16_t zero_legs = differs ? differences_zero_legs(finding->differences) : 0;
 
 	(void)regionset_add(session->result.found[finding->kind], finding->region);
-	if (zero_legs & 1)
-		(void)regionset_add(session->result.zeroed_first, finding->region);
 	session->failed_regions += finding->kind == FINDING_UNREADABLE;
 	if (finding->kind == FINDING_UNSYNCED || !may_tell_finding(session))
 		return;
@@ -306,13 +217,12 @@ static int find_source(struct session *session)
 			    session->names[leg]);
 	session->source = word ? verify_legs_find(session->log, &session->legs, word) : 0;
 	if (session->source == session->legs.count)
-		say(session, "not verified: %s is none of its legs in use, which are %s", word,
-		    legs);
-	else if (session->source > 0 && session->log->degraded)
-		say(session, "not verified: '--copy-from' needs all legs in use");
+		verify_say(session, "not verified: %s is none of its legs in use, which are %s",
+			   word, legs);
 	else if (session->source > 0 && !session->log->leg_count)
-		say(session, "not verified: clogd does not change the legs of this mirror, which "
-			     "'--copy-from' needs; see 'replace-legs' in clogd.conf(5)");
+		verify_say(session,
+			   "not verified: clogd does not change the legs of this mirror, which "
+			   "'--copy-from' needs; see 'replace-legs' in clogd.conf(5)");
 	else
 		return 0;
 	return -EINVAL;
@@ -325,24 +235,25 @@ static int prepare(struct session *session)
 	int error;
 
 	if (!log->instances || strcmp(log->state, "active") != 0) {
-		say(session, "not verified: %s",
-		    *log->reason ? log->reason : "the mirror is not in use on this node");
+		verify_say(session, "not verified: %s",
+			   *log->reason ? log->reason : "the mirror is not in use on this node");
 		return -EAGAIN;
 	}
 	if (log->in_sync < log->regions) {
-		say(session, "not verified: %" PRIu64 " of %" PRIu64 " regions are out of sync",
-		    log->regions - log->in_sync, log->regions);
+		verify_say(session,
+			   "not verified: %" PRIu64 " of %" PRIu64 " regions are out of sync",
+			   log->regions - log->in_sync, log->regions);
 		return -EAGAIN;
 	}
 	error = leg_reader_find(log->uuid, &session->legs);
 	if (error)
-		say(session, "not verified: %s",
-		    error == -ENODATA ? "its device-mapper table has further targets"
-				      : strerror(-error));
+		verify_say(session, "not verified: %s",
+			   error == -ENODATA ? "its device-mapper table has further targets"
+					     : strerror(-error));
 	else if (session->legs.count < 2)
-		say(session, "not verified: only one leg is in use");
+		verify_say(session, "not verified: only one leg is in use");
 	else if (log->degraded)
-		say(session, "only the legs in use are compared: %s", log->reason);
+		verify_say(session, "only the legs in use are compared: %s", log->reason);
 	for (size_t leg = 0; leg < session->legs.count; leg++)
 		session->names[leg] = verify_legs_name(log, &session->legs, leg);
 	if (error || session->legs.count < 2)
@@ -413,21 +324,22 @@ static bool compare(struct session *session)
 	uint64_t rest_ms = 0;
 
 	do {
-		if (rest(rest_ms) || verify_log_now_ms() >= session->options->end_ms) {
-			say(session,
-			    "stopped at region %" PRIu32 " of %" PRIu64
-			    "; the next 'clogctl verify' continues there",
-			    verifier_place(session->verifier), session->result.regions);
+		if (verify_rest(rest_ms) || verify_log_now_ms() >= session->options->end_ms) {
+			verify_say(session,
+				   "stopped at region %" PRIu32 " of %" PRIu64
+				   "; the next 'clogctl verify' continues there",
+				   verifier_place(session->verifier), session->result.regions);
 			return false;
 		}
 		if (!leg_reader_is_current(&session->legs)) {
-			say(session, "stopped: the mirror has a new table; verify it again");
+			verify_say(session, "stopped: the mirror has a new table; verify it again");
 			session->leg_failed = true;
 			return false;
 		}
 		if (leg_reader_open(&session->legs)) {
-			say(session, "stopped: cannot open %s: %s",
-			    session->names[session->legs.failed], strerror(-session->legs.error));
+			verify_say(session, "stopped: cannot open %s: %s",
+				   session->names[session->legs.failed],
+				   strerror(-session->legs.error));
 			session->leg_failed = true;
 			return false;
 		}
@@ -435,8 +347,8 @@ static bool compare(struct session *session)
 		leg_reader_close(&session->legs);
 		show_progress(session);
 		if (session->failed_regions >= UNREADABLE_MAX) {
-			say(session, "stopped: cannot read %s",
-			    session->names[session->legs.failed]);
+			verify_say(session, "stopped: cannot read %s",
+				   session->names[session->legs.failed]);
 			session->leg_failed = true;
 			return false;
 		}
@@ -445,164 +357,6 @@ static bool compare(struct session *session)
 }
 
 /* --- the end --- */
-
-static bool order_copy(struct session *session, const struct regionset *regions, size_t source)
-{
-	int overwritten = verify_copy_find_overwritten(session->legs.uuid);
-	uint16_t passed_over = 0;
-
-	for (size_t leg = 0; leg < source; leg++)
-		passed_over |= PLACE_BIT(verify_legs_place(session->log, &session->legs, leg));
-	clear_progress(session);
-	if (overwritten) {
-		say(session,
-		    "nothing was copied, because another program has written to leg %d: take that "
-		    "out with 'clogctl leg %s fail %d', and see 'clogctl examine'",
-		    overwritten, session->log->title, overwritten);
-		return false;
-	}
-	if (leg_reader_is_current(&session->legs) &&
-	    verify_copy(session->legs.uuid, regions, passed_over, session->object ? NULL : stdout))
-		return true;
-	say(session,
-	    "nothing was copied: clogd does not permit it now. 'clogctl status' shows why");
-	return false;
-}
-
-/* Once, at the end: each node suspends and resumes the mirror for it. */
-static void copy_regions(struct session *session, const struct regionset *regions)
-{
-	if (regionset_is_empty(regions) || !order_copy(session, regions, session->source))
-		return;
-	say(session, "%" PRIu64 " region%s copied from %s to the other legs now",
-	    regionset_count(regions), regionset_count(regions) == 1 ? " is" : "s are",
-	    session->names[session->source]);
-	for (size_t kind = 0; kind < FINDING_KINDS; kind++)
-		if (kind != FINDING_UNREADABLE)
-			regionset_remove_all(session->result.found[kind], regions);
-	regionset_remove_all(session->result.zeroed_first, regions);
-}
-
-/* Whether a resync of the region from that leg can end, and loses nothing. If not, it says why. */
-static bool may_resync(struct session *session, uint64_t region, size_t source)
-{
-	struct bad_sectors bad;
-
-	if (!bad_sectors_find(&session->legs, region, session->log->region_bytes, &bad))
-		say(session,
-		    "region %" PRIu64 " is left alone: too much of it cannot be read on %s", region,
-		    session->names[session->legs.failed]);
-	/* The legs before that one would be out of use, and could not help out. */
-	else if (source > 0 && bad.legs & (1U << source))
-		say(session,
-		    "region %" PRIu64
-		    " is left alone: its legs differ, and %s cannot read sector %" PRIu64
-		    ". Write that sector through the mirror, and verify again",
-		    region, session->names[source], bad.first[source]);
-	else if (source == 0 && bad.legs & 1 && !session->log->repairs_sectors)
-		say(session,
-		    "region %" PRIu64 " is left alone: sector %" PRIu64
-		    " of the first leg is rewritten "
-		    "only if all nodes run this version of clogd, and it handles the mirror's "
-		    "disks",
-		    region, bad.first[0]);
-	else
-		return true;
-	return false;
-}
-
-/*
- * Takes the regions that must not be copied out of `differing`. Adds to `equal` those that have bad sectors and no differences,
- * and can be resynced.
- */
-static void sort_unreadable(struct session *session, struct regionset *differing,
-			    struct regionset *equal)
-{
-	const struct result *result = &session->result;
-	const struct regionset *regions = result->found[FINDING_UNREADABLE];
-
-	for (uint64_t region = regionset_next(regions, 0); region != REGION_NONE;
-	     region = regionset_next(regions, region + 1)) {
-		if (regionset_contains(differing, (uint32_t)region)) {
-			if (!may_resync(session, region, session->source))
-				(void)regionset_remove(differing, (uint32_t)region);
-		} else if (!regionset_contains(result->zeroed_first, (uint32_t)region) &&
-			   may_resync(session, region, 0)) {
-			(void)regionset_add(equal, (uint32_t)region);
-		}
-	}
-}
-
-/* Waits for the copies, and forgets the bad sectors that are gone. Returns the legs that still have some, a bit each. */
-static uint16_t read_bad_sectors_again(struct session *session)
-{
-	struct regionset *regions = session->result.found[FINDING_UNREADABLE];
-	uint16_t legs = 0;
-	struct bad_sectors bad;
-
-	if (regionset_is_empty(regions))
-		return 0;
-	(void)verify_copy_wait(session->legs.uuid);
-	for (uint64_t region = regionset_next(regions, 0); region != REGION_NONE;
-	     region = regionset_next(regions, region + 1)) {
-		if (bad_sectors_find(&session->legs, region, session->log->region_bytes, &bad) &&
-		    !bad.legs)
-			(void)regionset_remove(regions, (uint32_t)region);
-		legs |= bad.legs;
-	}
-	return legs;
-}
-
-static void say_rewritten(struct session *session, uint64_t before)
-{
-	uint64_t left = result_count(&session->result, FINDING_UNREADABLE);
-
-	if (before > left)
-		say(session, "the bad sectors of %" PRIu64 " region%s have been rewritten",
-		    before - left, before - left == 1 ? "" : "s");
-	if (left)
-		say(session, "%" PRIu64 " region%s bad sectors: 'clogctl verify %s' names them",
-		    left, left == 1 ? " still has" : "s still have", session->log->title);
-}
-
-/*
- * A resync rewrites bad sectors. They come first, because a source other than the first leg is the only complete one for a while.
- * Zeros on the first leg are what an erased disk looks like: they replace data only if that leg was asked for by name.
- */
-static void repair(struct session *session)
-{
-	const struct result *result = &session->result;
-	struct regionset *differing = regionset_new();
-	struct regionset *equal = regionset_new();
-	uint64_t spared = session->options->source ? 0 : regionset_count(result->zeroed_first);
-	uint64_t unreadable = result_count(result, FINDING_UNREADABLE);
-	uint16_t bad_legs;
-
-	regionset_add_all(differing, result->found[FINDING_DIFFERS]);
-	regionset_add_all(differing, result->found[FINDING_ZEROED]);
-	regionset_add_all(differing, result->found[FINDING_UNPROVEN]);
-	if (spared)
-		regionset_remove_all(differing, result->zeroed_first);
-	sort_unreadable(session, differing, equal);
-	if (!regionset_is_empty(equal))
-		(void)order_copy(session, equal, 0);
-	bad_legs = read_bad_sectors_again(session);
-	if (session->source > 0 && bad_legs & (1U << session->source)) {
-		say(session, "no differences were copied, because %s has bad sectors",
-		    session->names[session->source]);
-	} else if (!regionset_is_empty(differing)) {
-		copy_regions(session, differing);
-		(void)read_bad_sectors_again(session);
-	}
-	say_rewritten(session, unreadable);
-	regionset_free(differing);
-	regionset_free(equal);
-	if (spared)
-		say(session,
-		    "%" PRIu64 " region%s not copied, because the zeros are on the first leg, %s: "
-		    "name the right leg with '--copy-from'",
-		    spared, spared == 1 ? " is" : "s are", session->names[0]);
-}
 
 /* For the status, and for the next time. */
 static void keep(struct session *session)
@@ -616,7 +370,7 @@ static void keep(struct session *session)
 		result_read_again(&session->result, session->first_region);
 	error = result_store(&session->result);
 	if (error) {
-		clear_progress(session);
+		verify_clear_progress(session);
 		fprintf(stderr, "clogctl verify: cannot save the result: %s\n", strerror(-error));
 	}
 	/* Until all is read, only what was found is news. */
@@ -656,7 +410,7 @@ static bool read_on(struct session *session)
 	bool is_done;
 
 	if (session->result.place && !session->object)
-		say(session, "continues at region %" PRIu64, session->result.place);
+		verify_say(session, "continues at region %" PRIu64, session->result.place);
 	session->verifier = verifier_new(&settings, &ports);
 	session->begun_ms = verify_log_now_ms();
 	session->begun_at = verifier_position(session->verifier);
@@ -675,14 +429,16 @@ static int run(struct session *session)
 	char summary[256];
 
 	verify_summary(&session->result, summary, sizeof(summary));
-	clear_progress(session);
+	verify_clear_progress(session);
 	if (session->object)
 		verify_add_result(&session->result, session->object);
 	else
 		printf("%s: %s\n", session->log->title, summary);
-	if (is_done && session->options->copies)
-		repair(session);
 	keep(session);
+	if (is_done && !is_fine && session->options->copies) {
+		verify_repair(session);
+		keep(session);
+	}
 	return is_fine ? CTL_FINE : CTL_ATTENTION;
 }
 

@@ -209,7 +209,7 @@ def guest_changes_a_buffer_in_flight(lab: Lab) -> None:
     take_back(mirror, node, 1)
 
     assert_verify_finds(lab[2], differing=1)
-    lab[2].start_verify(MIRROR, "--copy", FULL_SPEED).wait(check=False)
+    lab[2].start_verify(MIRROR, "--copy-from 1", FULL_SPEED).wait(check=False)
     wait_until(lambda: not differing_blocks(lab), "the region is copied")
     mirror.wait_complete()
     assert_verify_finds(lab[2])

@@ -146,7 +146,7 @@ def no_false_alarm_for_an_hour(lab: Lab, rounds: int) -> None:
 
 @scenario(tags=TAGS, timeout=240)
 def differences_are_told_and_repaired(lab: Lab) -> None:
-    """Status, check and metrics tell of them, over a restart too; --copy repairs them while three nodes write."""
+    """Status, check and metrics tell of them, over a restart too; --copy-from repairs them while three nodes write."""
     fill_legs(lab)
     lab.each(lambda node: node.start_clogd(f"--hold {HOLD_MS}", env=KEPT))
     mirror = ClusterMirror(lab).create()
@@ -172,7 +172,7 @@ def differences_are_told_and_repaired(lab: Lab) -> None:
     for where in lab.nodes:
         wait_until(lambda: is_told(where), f"the next daemon of {where} tells of it")
     mirror.wait_in_sync()
-    result = node.start_verify("m", "--copy", "--limit 64K").wait(60, check=False)      # it need not read them again
+    result = node.start_verify("m", "--copy-from 1", "--limit 64K").wait(60, check=False)      # it need not read them again
     assert result.status == 1 and "m: 2 regions are copied from /dev/ubda to the other legs now\n" in result.out, result
     wait_until(lambda: mirror.status(node)["counters"]["regions_recovered"] > 0
                or any(mirror.status(other)["counters"]["regions_recovered"] > 0 for other in lab.nodes[1:]), "a copy")
