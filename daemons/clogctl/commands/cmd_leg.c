@@ -126,7 +126,7 @@ const struct command leg_command = {
 		"  --spare    add DEVICE as a spare, which replaces a leg that fails\n"
 		"  --force    do not ask before overwriting a DEVICE that is not empty, or a leg\n"
 		"             that has diverged or was formatted; needed without a terminal. Also\n"
-		"             give up a leg that alone can read a sector, as 'verify' has found\n"
+		"             give up a leg that may have the only good copy, as 'verify' found\n"
 		"  --full-copy\n"
 		"             do not have DEVICE zero itself, but copy all of the mirror to it\n"
 		"  --dry-run  check on all nodes and print what would change, but change nothing\n"

@@ -172,7 +172,8 @@ static int send_guarded_order(struct leg_order *order)
 {
 	if (order->out || !order->guard)
 		return send_order(order);
-	if (!leg_loss_add(order->guard, order->log, order->number))
+	if (!verify_legs_may_return(order->guard, order->log, order->number - 1) ||
+	    !leg_loss_add(order->guard, order->log, order->number))
 		return CTL_ATTENTION;
 	order->is_loss_allowed = *order->guard->losses;
 	return guard_allows(order->guard) ? send_order(order) : CTL_ATTENTION;

@@ -161,6 +161,17 @@ static void say_difference(const struct log_status *log, struct trouble *trouble
 	if (log->verified.node)
 		text_append(trouble->text, sizeof(trouble->text), " on node %" PRIu64,
 			    log->verified.node);
+	if (log_legs_in_use(log) > 2)
+		text_append(trouble->text, sizeof(trouble->text),
+			    "; 'clogctl verify --copy %s' keeps what most legs have", log->title);
+	else
+		text_append(
+			trouble->text, sizeof(trouble->text),
+			"; find the right leg, and name it in 'clogctl verify --copy-from LEG %s'",
+			log->title);
+	if (log_lacks_leg(log) && log_legs_in_use(log) > 1)
+		text_append(trouble->text, sizeof(trouble->text),
+			    ". Until then no other leg or spare is taken into use");
 }
 
 static void say_replaced(const struct log_status *log, struct trouble *trouble)
