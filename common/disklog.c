@@ -9,6 +9,8 @@
 #define DISKLOG_VERSION_1 1U
 #define MISSED_OFFSET     60U /* a byte that is 1 or 0 */
 #define NOTE_OFFSET       64U
+#define SEAL_OFFSET       208U /* a hash of the other bytes of the sector; 0: there is none */
+#define SEAL_BYTES        8U
 #define NODES_OFFSET      224U /* a hash of the rest; lineage, ring, count, node IDs */
 #define NODES_FIXED_BYTES 20U
 #define DEVICES_MAGIC     0x73676c63U /* "clgs": the numbers behind it are ours */
@@ -81,7 +83,8 @@ const uint8_t *disklog_note_decode(const uint8_t *block, size_t *size)
 	return note && bytes_hash(BYTES_HASH_START, note, *size) == hash ? note : NULL;
 }
 
-static_assert(NOTE_OFFSET + 12 + DISKLOG_NOTE_MAX <= NODES_OFFSET &&
+static_assert(NOTE_OFFSET + 12 + DISKLOG_NOTE_MAX <= SEAL_OFFSET &&
+		      SEAL_OFFSET + SEAL_BYTES <= NODES_OFFSET &&
 		      NODES_OFFSET + 8 + NODES_FIXED_BYTES + 4 * DISKLOG_NODES_MAX <= 512,
 	      "all of the header is in one sector");
 
@@ -122,6 +125,42 @@ bool disklog_nodes_decode(const uint8_t *block, struct disklog_nodes *nodes)
 			return false;
 	}
 	return true;
+}
+
+static void make_seal(const uint8_t *block, uint8_t seal[SEAL_BYTES])
+{
+	const size_t behind = SEAL_OFFSET + SEAL_BYTES;
+	uint64_t hash = bytes_hash(BYTES_HASH_START, block, SEAL_OFFSET);
+
+	hash = bytes_hash(hash, block + behind, 512 - behind);
+	bytes_store(seal, hash ? hash : 1, SEAL_BYTES);
+}
+
+void disklog_seal(uint8_t *block)
+{
+	make_seal(block, block + SEAL_OFFSET);
+}
+
+static bool has_seal(const uint8_t *block)
+{
+	return !bytes_are_zero(block + SEAL_OFFSET, SEAL_BYTES);
+}
+
+bool disklog_copy_is_damaged(const uint8_t *block, const char *uuid)
+{
+	struct disklog_header header;
+	uint8_t seal[SEAL_BYTES];
+
+	disklog_header_decode(block, &header);
+	if (disklog_header_kind(&header) != DISKLOG_VALID || header.owner != disklog_owner(uuid))
+		return !bytes_are_zero(block, 512);
+	make_seal(block, seal);
+	return has_seal(block) && memcmp(seal, block + SEAL_OFFSET, SEAL_BYTES) != 0;
+}
+
+bool disklog_copies_conflict(const uint8_t *one, const uint8_t *other)
+{
+	return !(has_seal(one) && has_seal(other)) && memcmp(one, other, NOTE_OFFSET) != 0;
 }
 
 enum disklog_kind disklog_header_kind(const struct disklog_header *header)

@@ -65,6 +65,18 @@ void disklog_nodes_encode(const struct disklog_nodes *nodes, uint8_t *block);
 /* False: the header names none, or that part is damaged. */
 bool disklog_nodes_decode(const uint8_t *block, struct disklog_nodes *nodes);
 
+/*
+ * The copies of a log on the legs of a labelled mirror. `block` has their first 512 bytes.
+ *
+ * disklog_seal() adds a checksum of these, and comes last. Version 1.0 has written zeros in its place. A log device gets none,
+ * because the kernel's own log would not keep it up to date.
+ */
+void disklog_seal(uint8_t *block);
+/* The header is neither all zeros, nor one that clogd has written for the mirror with that UUID. */
+bool disklog_copy_is_damaged(const uint8_t *block, const char *uuid);
+/* Two headers say different things about the bitmap, and one has no checksum that would rule out damage. */
+bool disklog_copies_conflict(const uint8_t *one, const uint8_t *other);
+
 /* What the header says of the bits that follow. */
 enum disklog_kind {
 	DISKLOG_NEW,         /* no magic: a new log, no bit counts */

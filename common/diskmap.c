@@ -209,3 +209,14 @@ struct regionset *diskmap_decode(const uint8_t *bytes, uint32_t owner, const str
 		}
 	return unwritten;
 }
+
+bool diskmap_is_damaged(const uint8_t *bytes, uint32_t owner)
+{
+	struct diskmap_zeroed zeroed;
+	struct bytes_reader reader;
+
+	for (size_t i = 1; i <= DISKMAP_NODES; i++)
+		if (!open_block(bytes + i * DISKMAP_BLOCK_BYTES, NODE_MAGIC, owner, &reader))
+			return true;
+	return !decode_zeroed(bytes, owner, &zeroed) && !bytes_are_zero(bytes, DISKMAP_BLOCK_BYTES);
+}

@@ -54,6 +54,9 @@ void diskmap_node_encode(uint32_t owner, const struct regionset *unwritten, uint
  */
 struct regionset *diskmap_decode(const uint8_t *bytes, uint32_t owner, const struct logargs *table);
 
+/* A block is neither valid, nor the first one and erased, as is done to make a map void. */
+bool diskmap_is_damaged(const uint8_t *bytes, uint32_t owner);
+
 /* `log`: the beginning of a log or of a blank log area, up to DISKLOG_BITMAP_OFFSET at least. */
 void diskmap_stamp(uint8_t *log);
 bool diskmap_has_stamp(const uint8_t *log);

@@ -141,7 +141,7 @@ enum load_step {
 	LOAD_FOR_RECHECK, /* the same; what could not be read is its matter */
 };
 enum load_step logdisk_load_piece(struct engine *engine, const struct disk_finished *read);
-/* Of a read from the log's beginning: the copy whose header counts. */
+/* Of a read from the log's beginning: the copy whose header counts, or a blank one if all are damaged. */
 const uint8_t *logdisk_newest_header(const struct disk_finished *read);
 
 /*

@@ -2,6 +2,7 @@
 /*
  * Reading a log, at the first attach and at a recheck: header, then the bitmap piece by piece, then the slots, the backups and the write maps.
  * Of a log on the legs, the newest header counts. A region is dirty if any copy with the same device-set number says so.
+ * A copy with a damaged header is treated like one that cannot be read. The first attach writes all copies anew.
  */
 #include <assert.h>
 #include <errno.h>
@@ -9,6 +10,7 @@
 #include <string.h>
 
 #include "cluster/engine/disk/diskjob.h"
+#include "cluster/engine/disk/logareas.h"
 #include "cluster/engine/disk/logdisk_internal.h"
 #include "cluster/engine/identity/identity.h"
 #include "cluster/engine/legs/legs.h"
@@ -237,25 +239,69 @@ static uint64_t rank_header(const char *uuid, const uint8_t *bytes)
 
 	disklog_header_decode(bytes, &header);
 	if (disklog_header_kind(&header) != DISKLOG_VALID)
-		return disklog_header_kind(&header) == DISKLOG_UNSUPPORTED ? UINT64_MAX : 0;
+		return 0;
 	return 2 * (legs_header_epoch(uuid, bytes) + 1) +
 	       diskslots_header_decode(bytes, &slots, &region_count);
 }
 
+/* A log device may have anything on it, such as a log of another version. A log area belongs to this mirror. */
+static bool is_damaged(const struct disk_finished *read, const struct log_copy *copy)
+{
+	return copy->key && disklog_copy_is_damaged(copy->data, read->log->uuid);
+}
+
 const uint8_t *logdisk_newest_header(const struct disk_finished *read)
 {
-	const uint8_t *newest = read->copies[0].data;
+	static const uint8_t blank[LOGDISK_BLOCK_BYTES];
+	const uint8_t *newest = NULL;
 
-	for (size_t i = 1; i < read->copy_count; i++)
-		if (rank_header(read->log->uuid, read->copies[i].data) >
-		    rank_header(read->log->uuid, newest))
-			newest = read->copies[i].data;
-	return newest;
+	for (const struct log_copy *copy = read->copies; copy < read->copies + read->copy_count;
+	     copy++)
+		if (!is_damaged(read, copy) &&
+		    (!newest || rank_header(read->log->uuid, copy->data) >
+					rank_header(read->log->uuid, newest)))
+			newest = copy->data;
+	return newest ? newest : blank;
+}
+
+/* Reports the damaged copies. False: there is one, and no complete leg has an intact copy that could stand in for it. */
+static bool check_copies(struct engine *engine, const struct disk_finished *read)
+{
+	const char *uuid = read->log->uuid;
+	bool has_damaged = false;
+	bool has_complete = false;
+
+	for (const struct log_copy *copy = read->copies; copy < read->copies + read->copy_count;
+	     copy++) {
+		const struct log_area *area = logareas_find(read->instance, copy->key);
+
+		if (!is_damaged(read, copy)) {
+			has_complete |= copy->is_complete && rank_header(uuid, copy->data) > 0;
+			continue;
+		}
+		has_damaged = true;
+		if (area)
+			node_report(engine, REPORT_WARNING,
+				    "%s: the copy of the log on leg %d is damaged, and is not used",
+				    node_log_name(uuid),
+				    disk_set_place_of(legs_disks(engine, uuid), area->leg) + 1);
+	}
+	return has_complete || !has_damaged;
+}
+
+/* Either header may be the damaged one, and may hide marks that are in the slots. */
+static void take_conflict(struct engine *engine, struct locallog *log)
+{
+	node_report(engine, REPORT_WARNING, "%s: the copies of the log differ: full resync",
+		    node_log_name(log->uuid));
+	regionset_add_range(log->disk->loaded.unsynced, 0, log->active->args.region_count);
+	log->disk->is_loaded_ours = false;
 }
 
 static void choose_copies(struct engine *engine, const struct disk_finished *read)
 {
 	const uint8_t *newest = logdisk_newest_header(read);
+	const uint64_t rank = rank_header(read->log->uuid, newest);
 	struct logdisk *disk = read->log->disk;
 	struct disklog_header wanted;
 
@@ -265,14 +311,20 @@ static void choose_copies(struct engine *engine, const struct disk_finished *rea
 	disk->is_loaded_former =
 		disk->loaded.valid_count && wanted.devices_id != read->log->active->args.devices_id;
 	disk->loaded_copy_count = 0;
-	for (size_t i = 0; i < read->copy_count; i++) {
+	for (const struct log_copy *copy = read->copies; copy < read->copies + read->copy_count;
+	     copy++) {
 		struct disklog_header header;
 
-		disklog_header_decode(read->copies[i].data, &header);
-		if (read->copies[i].data == newest ||
+		if (is_damaged(read, copy))
+			continue;
+		if (rank_header(read->log->uuid, copy->data) == rank &&
+		    disklog_copies_conflict(copy->data, newest))
+			take_conflict(engine, read->log);
+		disklog_header_decode(copy->data, &header);
+		if (copy->data == newest ||
 		    (disklog_header_kind(&header) == DISKLOG_VALID &&
 		     header.devices_id == wanted.devices_id && !PLANTED(READ_ONE_COPY)))
-			disk->loaded_copies[disk->loaded_copy_count++] = read->copies[i].key;
+			disk->loaded_copies[disk->loaded_copy_count++] = copy->key;
 	}
 }
 
@@ -381,8 +433,11 @@ static int take_piece(struct engine *engine, const struct disk_finished *read)
 	}
 	if (read->result.result <= 0)
 		return read->result.result ? (int)read->result.result : -EIO;
-	if (disk->load_part == PART_BITMAP && disk->load_offset == 0)
+	if (disk->load_part == PART_BITMAP && disk->load_offset == 0) {
+		if (!check_copies(engine, read))
+			return -EUCLEAN;
 		choose_copies(engine, read);
+	}
 	keep_readable(read, data);
 	for (size_t i = 0; i < disk->loaded_copy_count; i++)
 		take_copy(engine, read->log, data[i], (uint64_t)read->result.result);

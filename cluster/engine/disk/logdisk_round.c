@@ -50,6 +50,8 @@ static void render_block(const struct engine *engine, const struct locallog *log
 		logdisk_missed_note(log, bytes);
 		legs_note_on_log(engine, state, bytes);
 		unseen_note_on_log(engine, state, bytes);
+		if (log->active->is_on_legs)
+			disklog_seal(bytes);
 	}
 	disklog_block_regions(block, LOGDISK_BLOCK_BYTES, region_count, &first, &end);
 	if (record && record->missed_from < end)

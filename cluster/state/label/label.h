@@ -100,7 +100,8 @@ struct label {
 	struct label_header header; /* of a damaged label at most the name and UUID of its record */
 	/* Another program has written to the disk, or its label has decayed. Its data may be anything. */
 	bool is_overwritten;
-	bool has_blank_log; /* no log has been written to its log area, or that was erased */
+	bool has_blank_log;   /* no log has been written to its log area, or that was erased */
+	bool has_damaged_log; /* the header of its copy of the log is */
 	/* The newest, with the highest generation that any has. That is 0 if there is none. */
 	struct label_record record;
 	/* For label_has_had(). By generation modulo LABEL_EPOCH_BLOCKS: none from this one on is in the ring. 0: not known. */

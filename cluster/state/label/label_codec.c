@@ -336,6 +336,15 @@ static void decode_ring(const uint8_t *ring, bool is_copy, struct label *label)
 }
 
 /* The two headers may differ in their hardware_id, which is changed in one after the other. */
+static bool is_same_header(const struct label_header *one, const struct label_header *other)
+{
+	return strcmp(one->id, other->id) == 0 && strcmp(one->uuid, other->uuid) == 0 &&
+	       strcmp(one->name, other->name) == 0 && strcmp(one->replaces, other->replaces) == 0 &&
+	       one->log_offset_bytes == other->log_offset_bytes &&
+	       one->log_bytes == other->log_bytes &&
+	       one->data_offset_bytes == other->data_offset_bytes;
+}
+
 static bool is_intact(const uint8_t *bytes, const struct label_header *header)
 {
 	const size_t end = LABEL_HEADER_OFFSET + (size_t)LABEL_HEADER_COPIES * LABEL_BLOCK_BYTES;
@@ -343,7 +352,7 @@ static bool is_intact(const uint8_t *bytes, const struct label_header *header)
 
 	for (size_t at = LABEL_HEADER_OFFSET; at < end; at += LABEL_BLOCK_BYTES)
 		if (decode_header(bytes + at, &copy) != LABEL_VALID ||
-		    strcmp(copy.id, header->id) != 0)
+		    !is_same_header(&copy, header))
 			return false;
 	return bytes_are_zero(bytes, LABEL_HEADER_OFFSET) &&
 	       bytes_are_zero(bytes + end, LABEL_RING_OFFSET - end);
@@ -369,7 +378,7 @@ void label_decode(const uint8_t *bytes, struct label *label)
 {
 	label->kind = label_header_decode(bytes + LABEL_HEADER_OFFSET, &label->header);
 	label->is_overwritten = label->kind == LABEL_VALID && !is_intact(bytes, &label->header);
-	label->has_blank_log = false;
+	label->has_blank_log = label->has_damaged_log = false;
 	decode_ring(bytes + LABEL_RING_OFFSET, false, label);
 	if (label->kind == LABEL_NONE || label->kind == LABEL_DAMAGED)
 		salvage_record(bytes + LABEL_RING_OFFSET, label);
@@ -391,8 +400,12 @@ void label_add_log(const uint8_t *block, struct label *label)
 	struct disklog_header log;
 
 	disklog_header_decode(block, &log);
-	if (disklog_header_kind(&log) != DISKLOG_NEW)
+	/* A header that still names this mirror has decayed. Another program would have replaced all of it. */
+	if (disklog_header_kind(&log) != DISKLOG_NEW ||
+	    log.owner == disklog_owner(label->header.uuid)) {
+		label->has_damaged_log = disklog_copy_is_damaged(block, label->header.uuid);
 		return;
+	}
 	label->has_blank_log = true;
 	/* The header has one sector. A power failure may tear the first write of a log behind it. */
 	label->is_overwritten |= !bytes_are_zero(block, 512);
