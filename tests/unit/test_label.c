@@ -632,8 +632,9 @@ static void only_a_global_identity_tells_a_clone(void **state)
 	(void)state;
 	assert_true(label_is_clone(&header, "naa.2"));
 	assert_false(label_is_clone(&header, "naa.1"));
-	assert_false(label_is_clone(&header, "serial.2"));
-	assert_false(label_is_clone(&header, ""));
+	assert_true(label_is_clone(&header, "serial.2"));
+	assert_true(label_is_clone(&header, "eui.2"));
+	assert_true(label_is_clone(&header, ""));
 	strcpy(header.hardware_id, "serial.1");
 	assert_false(label_is_clone(&header, "serial.2"));
 }

@@ -2,6 +2,7 @@
 /* Disks that answer, but must not be used. This node reports them as failing. */
 #include "cluster/engine/legs/legs_internal.h"
 
+#include <errno.h>
 #include <stdio.h>
 
 #include "cluster/engine/node/node.h"
@@ -22,6 +23,8 @@ static const char *const texts[] = {
 	[OBSTACLE_DATA] = ("it is not empty, and may belong to another mirror; if " ERASE),
 	[OBSTACLE_SECTORS] = "its sectors are larger than the mirror's; replace it",
 	[OBSTACLE_UNEXAMINED] = "clogd has not read yet what is on it",
+	[OBSTACLE_SMALL] = "it is too small for the mirror; enlarge and rescan it, or replace it",
+	[OBSTACLE_READ_ONLY] = "it is read-only",
 };
 
 /*
@@ -78,13 +81,96 @@ static bool awaits_retry(const struct engine *engine, const struct legs_watch *w
 						 !(record->entry.readd & (1U << place));
 }
 
+static void describe_retry(const struct engine *engine, const struct legs_disk *disk, char *text,
+			   size_t size)
+{
+	(void)snprintf(text, size, "it can be read, but %s; clogd tries again in %llu min",
+		       disk->was_refused
+			       ? "the kernel refused a table with it, see the kernel's log"
+			       : "writes to it failed",
+		       (unsigned long long)(disk->retry_ms - engine->now_ms + 59999) / 60000);
+}
+
+/*
+ * Only the mirror can find out whether a disk takes writes, and each try pauses it twice. So the time until the next one
+ * grows fourfold, without a limit.
+ */
+static void postpone(struct engine *engine, struct legs_watch *watch, uint16_t places,
+		     bool was_refused)
+{
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		struct legs_disk *disk = &watch->disks[place];
+		char text[TEXT_SIZE];
+
+		if (!(places & (1U << place)) || engine->now_ms < disk->retry_ms)
+			continue;
+		if (!disk->returned_ms || engine->now_ms > disk->returned_ms + ON_TRIAL_MS) {
+			disk->failed_returns = 0;
+			continue;
+		}
+		if (disk->failed_returns < FAILED_RETURNS_MAX)
+			disk->failed_returns++;
+		disk->returned_ms = 0;
+		disk->was_refused = was_refused;
+		disk->retry_ms = engine->now_ms + ((uint64_t)engine->settings.return_after_ms
+						   << 2 * disk->failed_returns);
+		describe_retry(engine, disk, text, sizeof(text));
+		report(engine, watch, place, false, text);
+	}
+}
+
+void legs_disks_refuse_writes(struct engine *engine, struct legs_watch *watch, uint16_t places)
+{
+	postpone(engine, watch, places, false);
+}
+
+/*
+ * The kernel has refused the table with the agreed legs, and the look shows no reason. Writes wait on all nodes, so the legs that
+ * this table adds are blamed. They lack data, and so nothing is lost if that is wrong.
+ */
+static uint16_t find_refused(const struct engine *engine, const struct legs_watch *watch,
+			     const struct legs_sight *sight)
+{
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	const struct legs_layout *layout = record ? &record->entry.layout : NULL;
+	const struct table_change *change = &watch->change;
+	bool is_about_a_disk = (change->error == -EINVAL && !*change->refusal) ||
+			       change->error == -EROFS || change->error == -EACCES;
+
+	if (!layout || !is_about_a_disk || change->tried_id != layout->devices_id ||
+	    sight->table_id == layout->devices_id || (sight->failing & legs_in_use(engine, watch)))
+		return 0;
+	return legs_places_in_use(layout) & (uint16_t)~legs_places_complete(layout);
+}
+
+/* A missing leg that has shrunk has lost its end, also if it is enlarged again. So the regions that it has missed are not enough. */
+static void follow_shrunk(struct engine *engine, const struct legs_watch *watch,
+			  const struct legs_sight *sight)
+{
+	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
+	uint16_t missing;
+
+	if (!record || !legs_any_missing(record) || !record->missed_from)
+		return;
+	missing = sight->unfit & (uint16_t) ~(would_be_overwritten(engine, watch, sight) |
+					      legs_places_in_use(&record->entry.layout));
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if ((missing & PLACE_BIT(place)) && sight->obstacles[place] == OBSTACLE_SMALL) {
+			legs_send_later(engine, watch->uuid, &record->entry);
+			return;
+		}
+}
+
 uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,
 			     const struct legs_sight *sight)
 {
-	uint16_t examined = would_be_overwritten(engine, watch, sight) &
-			    (uint16_t) ~(sight->failing | watch->look.skipped);
-	uint16_t failing = 0;
+	uint16_t broken = sight->failing & (uint16_t)~sight->unfit;
+	uint16_t examined = (would_be_overwritten(engine, watch, sight) | sight->unfit) &
+			    (uint16_t) ~(broken | watch->look.skipped);
+	uint16_t failing = find_refused(engine, watch, sight);
 
+	postpone(engine, watch, failing, true);
+	follow_shrunk(engine, watch, sight);
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		struct legs_disk *disk = &watch->disks[place];
 		uint16_t bit = (uint16_t)(1U << place);
@@ -93,7 +179,7 @@ uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,
 		bool is_new;
 
 		/* Somebody may be repairing it, and the next look that succeeds tells when that is done. */
-		if (sight->failing & bit)
+		if (broken & bit)
 			*disk = (struct legs_disk){0};
 		is_new = obstacle != disk->obstacle;
 		disk->obstacle = obstacle;
@@ -117,39 +203,6 @@ void legs_disks_returned(const struct engine *engine, struct legs_watch *watch, 
 			watch->disks[place].retry_ms = 0;
 			watch->disks[place].is_erasable = false;
 		}
-}
-
-#define UNWRITABLE "it can be read, but writes to it failed; clogd tries again in %llu min"
-
-static unsigned long long minutes_left(const struct engine *engine, const struct legs_disk *disk)
-{
-	return (disk->retry_ms - engine->now_ms + 59999) / 60000;
-}
-
-/*
- * Only the mirror can find out whether a disk takes writes, and each try pauses it twice. So the time until the next one
- * grows fourfold, without a limit.
- */
-void legs_disks_refuse_writes(struct engine *engine, struct legs_watch *watch, uint16_t places)
-{
-	for (uint8_t place = 0; place < DISK_PLACES; place++) {
-		struct legs_disk *disk = &watch->disks[place];
-		char text[sizeof(UNWRITABLE) + 20];
-
-		if (!(places & (1U << place)) || engine->now_ms < disk->retry_ms)
-			continue;
-		if (!disk->returned_ms || engine->now_ms > disk->returned_ms + ON_TRIAL_MS) {
-			disk->failed_returns = 0;
-			continue;
-		}
-		if (disk->failed_returns < FAILED_RETURNS_MAX)
-			disk->failed_returns++;
-		disk->returned_ms = 0;
-		disk->retry_ms = engine->now_ms + ((uint64_t)engine->settings.return_after_ms
-						   << 2 * disk->failed_returns);
-		(void)snprintf(text, sizeof(text), UNWRITABLE, minutes_left(engine, disk));
-		report(engine, watch, place, false, text);
-	}
 }
 
 void legs_describe_obstacle(const struct engine *engine, const struct legs_watch *watch,
@@ -189,7 +242,7 @@ void legs_describe_obstacle(const struct engine *engine, const struct legs_watch
 			       "run 'clogctl leg %s return %u'",
 			       node_log_name(competitor), name, place + 1);
 	else if (awaits_retry(engine, watch, place))
-		(void)snprintf(text, size, UNWRITABLE, minutes_left(engine, disk));
+		describe_retry(engine, disk, text, size);
 	else
 		(void)snprintf(text, size, "%s", texts[disk->obstacle]);
 }

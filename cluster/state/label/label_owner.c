@@ -4,16 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/label/label_verdict.h"
-
-bool label_is_copied(const struct label_header *header, const char *hardware_id,
-		     enum label_medium medium)
-{
-	return label_is_clone(header, hardware_id) ||
-	       (medium == LABEL_ON_VOLUME && disk_id_is_global(header->hardware_id) &&
-		strcmp(header->hardware_id, hardware_id) != 0);
-}
-
 bool label_fits_device(const struct label_header *header, const char *hardware_id,
 		       enum label_medium medium)
 {

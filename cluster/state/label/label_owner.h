@@ -34,9 +34,6 @@ enum label_owner {
 	LABEL_UNLABELLED_DISK, /* it names a disk that shows no sign of belonging to it */
 };
 
-/* The disk is a clone (label_is_clone()), or a volume with the image of a disk. `hardware_id`: its identity. */
-bool label_is_copied(const struct label_header *header, const char *hardware_id,
-		     enum label_medium medium);
 /* The label was written by a node that saw this very device. A guest sees its volumes under other identities, or none. */
 bool label_fits_device(const struct label_header *header, const char *hardware_id,
 		       enum label_medium medium);

@@ -164,11 +164,8 @@ uint16_t label_places(const struct label_record *newest, const struct label_grou
 
 bool label_is_clone(const struct label_header *header, const char *hardware_id)
 {
-	const char *original = header->hardware_id;
-
-	return disk_id_is_global(original) &&
-	       strncmp(original, hardware_id, strcspn(original, ".") + 1) == 0 &&
-	       strcmp(original, hardware_id) != 0;
+	return disk_id_is_global(header->hardware_id) &&
+	       strcmp(header->hardware_id, hardware_id) != 0;
 }
 
 bool label_has_lost_log(const struct label_record *record, const struct label *label)

@@ -43,7 +43,7 @@ enum label_state label_judge(const struct label_record *newest, const struct lab
 /* The places of the disks that have this state. */
 uint16_t label_places(const struct label_record *newest, const struct label_group *group,
 		      enum label_state state);
-/* The label was copied to the disk that has this identity. That shows only where identities are globally unique. */
+/* The label names a globally unique WWID, and the device has another identity, or none (""). */
 bool label_is_clone(const struct label_header *header, const char *hardware_id);
 /* By that record, the disk has a log. But its log area is blank, and whatever has erased it may have reached the data. */
 bool label_has_lost_log(const struct label_record *record, const struct label *label);

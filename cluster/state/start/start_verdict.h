@@ -48,8 +48,7 @@ enum start_stage {
 enum start_twins {
 	TWINS_NONE,
 	TWINS_PATHS, /* to one disk */
-	TWINS_SECOND_IS_CLONE,
-	TWINS_ALIKE, /* one is a clone, but they cannot be told apart */
+	TWINS_ALIKE, /* one is a clone, they cannot be told apart, and no other leg is here */
 };
 
 struct start_question {

@@ -47,7 +47,7 @@ static const char *state_of(const struct label_disk *disk, const struct label_re
 		return "unreadable";
 	if (disk->label.kind != LABEL_VALID)
 		return kinds[disk->label.kind];
-	return label_disk_is_clone(disk) ? "clone" : states[label_judge(newest, &disk->label)];
+	return states[label_judge(newest, &disk->label)];
 }
 
 static bool has_log(const struct label_record *newest, const struct label *label)
@@ -61,12 +61,43 @@ static bool has_log(const struct label_record *newest, const struct label *label
 				      : label_is_log_of(log, label->header.id);
 }
 
-static struct json_object *describe_disk(const struct label_disk *disk,
+/* Another device with the label of this disk, if the two cannot be told apart and are not paths to one disk; else NULL. */
+static const struct label_disk *find_duplicate(const struct label_scan *scan,
+					       const struct label_disk *disk)
+{
+	const struct label_disk *twin;
+	const struct label_disk *found =
+		label_scan_find(scan, disk->label.header.uuid, disk->label.header.id, &twin);
+
+	if (!twin || label_disks_are_paths(found, twin))
+		return NULL;
+	return strcmp(found->number, disk->number) == 0 ? twin : found;
+}
+
+/* Replaces the state of a disk that is not used because it is a clone, or may be one. Returns whether it has. */
+static bool describe_clone(const struct label_scan *scan, const struct label_disk *disk,
+			   struct json_object *object)
+{
+	const struct label_disk *original = label_scan_find_original(scan, disk);
+	const struct label_disk *other = original ? original : find_duplicate(scan, disk);
+	bool is_clone = original || label_disk_is_clone(disk);
+
+	if (!is_clone && !other)
+		return false;
+	add_text(object, "state", is_clone ? "clone" : "duplicate");
+	if (original || !is_clone)
+		add_text(object, "same_label_as", labelled_disk_name(other->number).text);
+	return true;
+}
+
+static struct json_object *describe_disk(const struct label_scan *scan,
+					 const struct label_disk *disk,
 					 const struct label_record *newest)
 {
 	const struct label_header *header = &disk->label.header;
 	int leg = label_record_place_of(newest, header->id) + 1;
 	struct json_object *object = json_object_new_object();
+	bool is_leg;
 
 	add_text(object, "device", labelled_disk_name(disk->number).text);
 	add_text(object, "state", state_of(disk, newest));
@@ -76,14 +107,16 @@ static struct json_object *describe_disk(const struct label_disk *disk,
 	}
 	if (disk->label.kind != LABEL_VALID)
 		return object;
+	is_leg = !describe_clone(scan, disk, object);
 	if (*disk->signature)
 		add_text(object, "signature", disk->signature);
 	add_text(object, "id", header->id);
 	add_text(object, "hardware_id", header->hardware_id);
 	add_number(object, "leg", (uint64_t)leg);
-	add_flag(object, "newest",
-		 label_judge(newest, &disk->label) == LABEL_COMPLETE && !label_disk_is_clone(disk));
-	add_flag(object, "has_log", has_log(newest, &disk->label));
+	add_flag(object, "newest", is_leg && label_judge(newest, &disk->label) == LABEL_COMPLETE);
+	add_flag(object, "has_log", is_leg && has_log(newest, &disk->label));
+	add_flag(object, "damaged_log", disk->label.has_damaged_log);
+	add_flag(object, "damaged_map", label_disk_has_damaged_map(disk));
 	add_number(object, "generation", disk->label.record.generation);
 	add_number(object, "epoch", disk->label.record.entry.epoch);
 	add_number(object, "created", header->created_s);
@@ -94,7 +127,8 @@ static struct json_object *describe_disk(const struct label_disk *disk,
 /* --- mirrors --- */
 
 /* Legs whose labels cannot be read here. */
-static struct json_object *describe_others(const struct label_reading *reading)
+static struct json_object *describe_others(const struct label_scan *scan,
+					   const struct label_reading *reading)
 {
 	const struct label_record *newest = &reading->newest;
 	struct legs_layout layout = label_record_layout(newest);
@@ -104,9 +138,11 @@ static struct json_object *describe_others(const struct label_reading *reading)
 		const char *id = newest->members[place].id;
 		struct json_object *object;
 		struct labelled_name disk;
+		const struct label_disk *twin;
+		const struct label_disk *found = label_scan_find(scan, newest->uuid, id, &twin);
 		struct seen_disk seen;
 
-		if (label_reading_find(reading, id))
+		if (label_reading_find(reading, id) || (twin && !label_disk_is_clone(found)))
 			continue;
 		seen = disk_set_file_find_seen(newest->uuid, newest, id);
 		object = json_object_new_object();
@@ -126,7 +162,8 @@ static struct json_object *describe_others(const struct label_reading *reading)
 	return others;
 }
 
-static struct json_object *describe_mirror(const struct labelled_mirror *mirror,
+static struct json_object *describe_mirror(const struct label_scan *scan,
+					   const struct labelled_mirror *mirror,
 					   const struct label_reading *reading)
 {
 	const struct label_record *newest = &reading->newest;
@@ -148,7 +185,7 @@ static struct json_object *describe_mirror(const struct labelled_mirror *mirror,
 	add_flag(object, "proven",
 		 label_is_proof(newest, &reading->group) &&
 			 !label_places(newest, &reading->group, LABEL_DIVERGED));
-	json_object_object_add(object, "other_legs", describe_others(reading));
+	json_object_object_add(object, "other_legs", describe_others(scan, reading));
 	return object;
 }
 
@@ -167,7 +204,7 @@ static void add_mirror(const struct labelled_list *list, const struct labelled_m
 
 	if (reading->newest.generation)
 		json_object_array_add(json_member(report, "mirrors"),
-				      describe_mirror(mirror, reading));
+				      describe_mirror(&list->scan, mirror, reading));
 	for (int place = 0; place < LEGS_MAX; place++)
 		for (size_t i = 0; i < count; i++) {
 			struct label_disk disk = disks[i];
@@ -178,7 +215,7 @@ static void add_mirror(const struct labelled_list *list, const struct labelled_m
 			/* A label that was read before the newest record would look rolled back. */
 			label_disk_read(&disk, 1, LABEL_DISK_HURRIED_MS);
 			json_object_array_add(json_member(report, "disks"),
-					      describe_disk(&disk, &reading->newest));
+					      describe_disk(&list->scan, &disk, &reading->newest));
 			done[i] = true;
 		}
 	free(reading);
@@ -208,7 +245,7 @@ struct json_object *examine_report(const struct labelled_list *list, const struc
 	for (size_t i = 0; i < count; i++)
 		if (!done[i])
 			json_object_array_add(json_member(report, "disks"),
-					      describe_disk(&disks[i], &none));
+					      describe_disk(&list->scan, &disks[i], &none));
 	free(done);
 	return report;
 }
@@ -224,16 +261,31 @@ static bool is_leg_of(struct json_object *disk, struct json_object *mirror)
 static void print_leg(struct json_object *disk, FILE *out)
 {
 	struct disk_text wwid = disk_name_text("", json_string(disk, "hardware_id"), "");
+	const char *other = json_string(disk, "same_label_as");
+	const char *signature = json_string(disk, "signature");
+	bool is_clone = strcmp(json_string(disk, "state"), "clone") == 0;
 	char offset[TEXT_NUMBER];
 
 	text_bytes(offset, sizeof(offset), json_number(disk, "data_offset"));
-	fprintf(out,
-		"  leg %" PRIu64 "  %s: %s%s%s%s%s; generation %" PRIu64 ", data offset %s%s%s\n",
-		json_number(disk, "leg"), json_string(disk, "device"), json_string(disk, "state"),
-		*json_string(disk, "signature") ? " with " : "", json_string(disk, "signature"),
+	fprintf(out, "  leg %" PRIu64 "  %s: %s%s%s%s%s%s%s", json_number(disk, "leg"),
+		json_string(disk, "device"), json_string(disk, "state"), *other ? " of " : "",
+		other, *signature ? " with " : "", signature,
 		json_flag(disk, "newest") ? ", newest" : "",
-		json_flag(disk, "has_log") ? ", has the log" : "", json_number(disk, "generation"),
-		offset, *wwid.text ? ", " : "", wwid.text);
+		json_flag(disk, "has_log") ? ", has the log" : "");
+	fprintf(out, "; generation %" PRIu64 ", data offset %s", json_number(disk, "generation"),
+		offset);
+	if (*wwid.text)
+		fprintf(out, ", %s%s", is_clone ? "labelled for " : "", wwid.text);
+	fputc('\n', out);
+	if (json_flag(disk, "damaged_log"))
+		fputs("    Its copy of the log is damaged. The next start or change of legs "
+		      "repairs "
+		      "that.\n",
+		      out);
+	if (json_flag(disk, "damaged_map"))
+		fputs("    Its write map is damaged. After the next start or change of legs, all "
+		      "regions count as written.\n",
+		      out);
 }
 
 /* `is_redundant`: another leg that is here has all data. */

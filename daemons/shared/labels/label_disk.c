@@ -15,6 +15,8 @@
 #include <unistd.h>
 
 #include "cluster/state/label/label_verdict.h"
+#include "common/disklog.h"
+#include "common/diskmap.h"
 #include "common/memory.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disks/disk_claim.h"
@@ -245,6 +247,7 @@ static int read_disk(const char *number, const void *request, void *result)
 	struct label_disk *disk = result;
 	struct leg_disk hardware;
 	int sector_bytes;
+	int read_only = 0;
 	uint64_t bytes;
 	int error;
 
@@ -257,6 +260,7 @@ static int read_disk(const char *number, const void *request, void *result)
 		return -ENOMEDIUM;
 	disk->sectors = bytes / 512;
 	disk->sector_bytes = (uint32_t)sector_bytes;
+	disk->is_read_only = ioctl(descriptor, BLKROGET, &read_only) == 0 && read_only;
 	leg_disk_identify(LEG_DISK_SYSFS, number, &hardware);
 	memcpy(disk->hardware_id, hardware.identity, DISK_ID_SIZE);
 	error = bytes < LABEL_BYTES ? 0 : read_label(descriptor, disk);
@@ -289,6 +293,32 @@ void label_disk_read(struct label_disk *disks, size_t count, unsigned int timeou
 	free(numbers);
 }
 
+static int check_map(const char *number, const void *request, void *result)
+{
+	const struct label_header *header = request;
+	int descriptor = open_disk(number, O_RDONLY | O_DIRECT);
+	uint8_t *log = disk_work_memory(LABEL_BLOCK_BYTES);
+	uint8_t *map = disk_work_memory(DISKMAP_BYTES);
+	int error = descriptor < 0
+			    ? descriptor
+			    : read_at(descriptor, log, LABEL_BLOCK_BYTES, header->log_offset_bytes);
+
+	*(bool *)result = !error && diskmap_has_stamp(log) &&
+			  (read_at(descriptor, map, DISKMAP_BYTES, LABEL_MAP_OFFSET) ||
+			   diskmap_is_damaged(map, disklog_owner(header->uuid)));
+	return error;
+}
+
+bool label_disk_has_damaged_map(const struct label_disk *disk)
+{
+	const struct disk_work work = {check_map, sizeof(struct label_header), sizeof(bool),
+				       LABEL_DISK_HURRIED_MS};
+	bool is_damaged = false;
+
+	return disk_work_run_one(&work, disk->number, &disk->label.header, &is_damaged) == 0 &&
+	       is_damaged;
+}
+
 bool label_disk_is(const struct label_disk *disk, const char *id)
 {
 	return disk->label.kind == LABEL_VALID && strcmp(disk->label.header.id, id) == 0;
@@ -296,7 +326,7 @@ bool label_disk_is(const struct label_disk *disk, const char *id)
 
 bool label_disk_is_clone(const struct label_disk *disk)
 {
-	return label_is_copied(&disk->label.header, disk->hardware_id, disk->medium);
+	return label_is_clone(&disk->label.header, disk->hardware_id);
 }
 
 const char *label_disk_error_text(int error)
@@ -493,9 +523,15 @@ int label_disk_write_header(const char *number, const struct label_header *heade
 static int void_map(const char *number, const void *request, void *result)
 {
 	const struct header_write *write = request;
-	int descriptor = open_to_write(number, write->id);
+	uint8_t *block = disk_work_memory(LABEL_BLOCK_BYTES);
+	int descriptor = open_disk(number, O_RDONLY | O_DIRECT);
 
 	(void)result;
+	if (descriptor >= 0 &&
+	    read_at(descriptor, block, LABEL_BLOCK_BYTES, LABEL_MAP_OFFSET) == 0 &&
+	    bytes_are_zero(block, LABEL_BLOCK_BYTES))
+		return 0;
+	descriptor = open_to_write(number, write->id);
 	return descriptor < 0 ? descriptor
 			      : write_zeros(descriptor, LABEL_MAP_OFFSET,
 					    LABEL_MAP_OFFSET + LABEL_BLOCK_BYTES);

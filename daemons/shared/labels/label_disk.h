@@ -20,6 +20,7 @@ struct label_disk {
 	int error; /* then the rest is all zero */
 	uint64_t sectors;
 	uint32_t sector_bytes;
+	bool is_read_only;
 	char hardware_id[DISK_ID_SIZE];
 	enum label_medium medium; /* if it has a label */
 	struct label label;
@@ -32,6 +33,8 @@ struct label_disk {
 
 /* Fills in all but `number`. A label in the data of a mirror's leg that has no label of its own counts as none. */
 void label_disk_read(struct label_disk *disks, size_t count, unsigned int timeout_ms);
+/* Of a disk with a valid label: reads its write map, if that is in use. */
+bool label_disk_has_damaged_map(const struct label_disk *disk);
 /* It could be read, and is the disk with that identity. */
 bool label_disk_is(const struct label_disk *disk, const char *id);
 bool label_disk_is_clone(const struct label_disk *disk);

@@ -151,7 +151,7 @@ int label_member_remap(const char *id, const struct label_disk *disk)
 	return error ? error : remap(disk_of(id).text, disk);
 }
 
-int label_member_disk(const char *id, char disk[DISK_NUMBER_SIZE])
+int label_member_extent(const char *id, char disk[DISK_NUMBER_SIZE], uint64_t *offset_sectors)
 {
 	char name[DEVICE_NAME_SIZE];
 	struct dm_table table;
@@ -160,9 +160,17 @@ int label_member_disk(const char *id, char disk[DISK_NUMBER_SIZE])
 	*disk = '\0';
 	if (error)
 		return error;
-	if (dm_table_read(name, false, &table) || sscanf(table.parameters, "%23s", disk) != 1)
+	if (dm_table_read(name, false, &table) ||
+	    sscanf(table.parameters, "%23s %" SCNu64, disk, offset_sectors) != 2)
 		return -ENXIO;
 	return 0;
+}
+
+int label_member_disk(const char *id, char disk[DISK_NUMBER_SIZE])
+{
+	uint64_t offset_sectors;
+
+	return label_member_extent(id, disk, &offset_sectors);
 }
 
 /* `number` NULL: the disk below the device. */
@@ -325,6 +333,11 @@ int label_member_find(const char *uuid, const char *id, char disk[DISK_NUMBER_SI
 	found = label_scan_find(&scan, uuid, id, &twin);
 	if (!found) {
 		(void)snprintf(reason, size, "this node does not see the disk");
+		error = -ENXIO;
+	} else if (label_disk_is_clone(found)) {
+		disk_name(&DISK_ROOTS, found->number, names[0]);
+		(void)snprintf(reason, size, "this node sees only %s, a clone of the disk",
+			       names[0]);
 		error = -ENXIO;
 	} else if (twin) {
 		disk_name(&DISK_ROOTS, found->number, names[0]);

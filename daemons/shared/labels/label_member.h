@@ -32,6 +32,8 @@ int label_member_detach_all(const char *name);
 size_t label_member_count(const char *name);
 /* The disk below the device. -ENXIO: there is none. */
 int label_member_disk(const char *id, char disk[DISK_NUMBER_SIZE]);
+/* The same, and where on the disk the data begins. */
+int label_member_extent(const char *id, char disk[DISK_NUMBER_SIZE], uint64_t *offset_sectors);
 
 /* --- disks that come and go --- */
 

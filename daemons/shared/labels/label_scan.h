@@ -28,10 +28,15 @@ void label_scan_sort(struct label_scan *scan);
 const struct label_disk *label_scan_of_mirror(const struct label_scan *scan, const char *uuid,
 					      size_t *count);
 /*
- * That mirror's disk with that identity; NULL: there is none. Clones (label_is_clone()) count only if the original is not there.
- * `twin` is set to another device with the same label, or to NULL. It is a clone unless the two cannot be told apart.
+ * That mirror's disk with that identity; NULL: there is none. It is a clone (label_disk_is_clone()) only if the original is not
+ * there. `twin` is set to another device that may just as well be that disk, or to NULL. Then neither may be used.
  */
 const struct label_disk *label_scan_find(const struct label_scan *scan, const char *uuid,
 					 const char *id, const struct label_disk **twin);
+/* The disk of the scan of which `disk` is a clone; NULL: there is none. `disk` need not be part of the scan. */
+const struct label_disk *label_scan_find_original(const struct label_scan *scan,
+						  const struct label_disk *disk);
+/* For two devices with the same label: they lead to one disk. */
+bool label_disks_are_paths(const struct label_disk *one, const struct label_disk *other);
 
 #endif

@@ -39,6 +39,19 @@ const struct label_disk *attempt_find_any(const struct label_reading *reading, c
 	return NULL;
 }
 
+/* For a leg that is not among the disks that were read. */
+static void look_for_twins(struct attempt *attempt, uint8_t place)
+{
+	const struct label_disk *twin;
+	const struct label_disk *disk = label_scan_find(&attempt->list->scan, attempt->mirror->uuid,
+							attempt->record.members[place].id, &twin);
+
+	if (!twin)
+		return;
+	attempt->places[place].flaw = FLAW_TWINS;
+	memcpy(attempt->places[place].number, disk->number, DISK_NUMBER_SIZE);
+}
+
 static void look_at_labelled(struct attempt *attempt, uint8_t place)
 {
 	const struct label_record *record = &attempt->record;
@@ -46,8 +59,10 @@ static void look_at_labelled(struct attempt *attempt, uint8_t place)
 		attempt_find_any(attempt->reading, record->members[place].id);
 	enum flaw flaw = FLAW_NONE;
 
-	if (!disk)
+	if (!disk) {
+		look_for_twins(attempt, place);
 		return;
+	}
 	if (label_disk_is_clone(disk))
 		flaw = FLAW_CLONE;
 	else if (label_judge(record, &disk->label) == LABEL_OVERWRITTEN)
@@ -57,6 +72,11 @@ static void look_at_labelled(struct attempt *attempt, uint8_t place)
 	else if (label_room_sectors(&disk->label.header, disk->sectors,
 				    record->region_size_sectors) < record->shape.size_sectors)
 		flaw = FLAW_TOO_SMALL;
+	else if (record->shape.sector_bytes && disk->sector_bytes > record->shape.sector_bytes &&
+		 !attempt->up->force)
+		flaw = FLAW_LARGE_SECTORS;
+	else if (disk->is_read_only)
+		flaw = FLAW_READ_ONLY;
 	attempt->places[place].flaw = flaw;
 	attempt->places[place].disk = flaw == FLAW_CLONE ? NULL : disk;
 	memcpy(attempt->places[place].number, disk->number, DISK_NUMBER_SIZE);
@@ -148,11 +168,14 @@ void attempt_describe_flaws(const struct attempt *attempt, uint16_t places, char
 	static const char *const flaws[] = {
 		[FLAW_ABSENT] = "is absent or cannot be read",
 		[FLAW_CLONE] = "is a clone of the disk that was labelled",
+		[FLAW_TWINS] = ("cannot be told from a clone, see 'clogctl examine'"),
 		[FLAW_ROLLED_BACK] =
 			"was rolled back to an earlier state, or overruled by a repair",
 		[FLAW_OVERWRITTEN] = "has been written to by another program",
 		[FLAW_LOG_ERASED] = "has lost its log, and so may have lost data",
 		[FLAW_TOO_SMALL] = "is smaller than the mirror, and may need a rescan",
+		[FLAW_LARGE_SECTORS] = "has larger sectors than the mirror",
+		[FLAW_READ_ONLY] = "is read-only",
 	};
 
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {

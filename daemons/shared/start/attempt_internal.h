@@ -29,10 +29,13 @@ enum flaw {
 	FLAW_NONE,
 	FLAW_ABSENT,
 	FLAW_CLONE,
+	FLAW_TWINS, /* two devices have its label, and nothing tells which is the clone */
 	FLAW_ROLLED_BACK,
 	FLAW_OVERWRITTEN,
 	FLAW_LOG_ERASED,
 	FLAW_TOO_SMALL,
+	FLAW_LARGE_SECTORS,
+	FLAW_READ_ONLY,
 };
 
 struct attempt {

@@ -106,7 +106,8 @@ static void judge(const struct labelled_list *list, const struct label_cluster *
 		/* A copy beside its original says nothing. */
 		if (best && best != disk)
 			continue;
-		if (label_record_is_newer(&disk->label.record, &newest))
+		/* Of two that cannot be told apart, the newer one may be a clone that another cluster has taken over. */
+		if (twin ? !newest.generation : label_record_is_newer(&disk->label.record, &newest))
 			newest = disk->label.record;
 		all_fit = all_fit && label_fits_device(header, disk->hardware_id, disk->medium);
 	}
@@ -254,9 +255,11 @@ struct label_reading *labelled_list_read(const struct labelled_list *list, const
 
 	for (size_t i = 0; i < count && reading->count < DISK_PLACES; i++) {
 		const struct label_disk *twin;
+		const struct label_disk *found =
+			label_scan_find(&list->scan, uuid, disks[i].label.header.id, &twin);
 
-		if (label_scan_find(&list->scan, uuid, disks[i].label.header.id, &twin) ==
-		    &disks[i])
+		/* If one of two is a clone, its label may tell of another cluster's changes. */
+		if (found == &disks[i] && (!twin || label_disks_are_paths(found, twin)))
 			reading->disks[reading->count++] = disks[i];
 	}
 	label_reading_take(uuid, LABEL_DISK_PATIENT_MS, reading);

@@ -41,45 +41,57 @@ static bool is_overdue(const struct attempt *attempt)
 
 /* --- the labels --- */
 
-/* The first place whose label two devices have, and these devices. */
-static enum start_twins find_twins(const struct attempt *attempt, uint8_t *place,
-				   const struct label_disk *pair[2])
+/*
+ * Two devices with one label are in the way if they are paths to one disk, or if the mirror has no other disk here. Otherwise
+ * their leg is left out. Sets `pair` to these devices.
+ */
+static enum start_twins find_twins(const struct attempt *attempt, const struct label_disk *pair[2])
 {
-	for (*place = 0; *place < attempt->record.shape.count; ++*place) {
-		const struct label_disk *twin;
-		const struct label_disk *disk =
-			label_scan_find(&attempt->list->scan, attempt->mirror->uuid,
-					attempt->record.members[*place].id, &twin);
-		bool is_clone = twin && label_disk_is_clone(twin) && !label_disk_is_clone(disk);
+	const struct label_scan *scan = &attempt->list->scan;
+	size_t count;
+	const struct label_disk *disks = label_scan_of_mirror(scan, attempt->mirror->uuid, &count);
 
-		if (!twin || (is_clone && attempt->up->ignores_clones))
-			continue;
-		pair[0] = disk;
-		pair[1] = twin;
-		if (*twin->hardware_id && strcmp(twin->hardware_id, disk->hardware_id) == 0)
+	for (size_t i = 0; i < count; i++) {
+		const char *id = disks[i].label.header.id;
+
+		pair[0] = label_scan_find(scan, attempt->mirror->uuid, id, &pair[1]);
+		if (pair[1] && !attempt->reading->count)
+			return TWINS_ALIKE;
+		if (pair[1] && label_disks_are_paths(pair[0], pair[1]) &&
+		    !label_disk_is_clone(pair[0]) &&
+		    label_record_place_of(&attempt->record, id) >= 0)
 			return TWINS_PATHS;
-		return is_clone ? TWINS_SECOND_IS_CLONE : TWINS_ALIKE;
 	}
 	return TWINS_NONE;
 }
 
-static enum outcome refuse_twins(struct attempt *attempt)
+static enum outcome refuse_twins(struct attempt *attempt, enum start_twins twins,
+				 const struct label_disk *const pair[2])
 {
-	static const char *const advice[] = {
-		[TWINS_PATHS] = "they are paths to one disk, so set up multipath",
-		[TWINS_SECOND_IS_CLONE] = "the second is a clone; disconnect it, erase its label "
-					  "with 'clogctl wipe', or use --force to ignore it",
-		[TWINS_ALIKE] = "one is a clone; disconnect it, or erase its label with "
-				"'clogctl wipe'",
-	};
-	const struct label_disk *pair[2];
-	uint8_t place;
-	enum start_twins twins = find_twins(attempt, &place, pair);
-
 	assert(twins != TWINS_NONE);
-	return attempt_refuse(attempt, "%s and %s both have the label of leg %d: %s",
-			      labelled_disk_name(pair[0]->number).text,
-			      labelled_disk_name(pair[1]->number).text, place + 1, advice[twins]);
+	return attempt_refuse(
+		attempt, "%s and %s both have the label of leg %d: %s",
+		labelled_disk_name(pair[0]->number).text, labelled_disk_name(pair[1]->number).text,
+		label_record_place_of(&attempt->record, pair[0]->label.header.id) + 1,
+		twins == TWINS_PATHS ? "they are paths to one disk, so set up multipath"
+				     : "nothing tells which is the clone; disconnect the clone, or "
+				       "erase its label with 'clogctl wipe'");
+}
+
+static void name_clones(const struct attempt *attempt)
+{
+	const struct label_scan *scan = &attempt->list->scan;
+	size_t count;
+	const struct label_disk *disks = label_scan_of_mirror(scan, attempt->mirror->uuid, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		const struct label_disk *original = label_scan_find_original(scan, &disks[i]);
+
+		if (original)
+			attempt_warn(attempt, "%s is a clone of %s, and is not used",
+				     labelled_disk_name(disks[i].number).text,
+				     labelled_disk_name(original->number).text);
+	}
 }
 
 static enum outcome refuse_diverged(struct attempt *attempt, uint16_t diverged)
@@ -122,13 +134,12 @@ static struct start_question begin_question(const struct attempt *attempt, enum 
 static enum outcome check_labels(struct attempt *attempt)
 {
 	struct start_question question = begin_question(attempt, START_LABELS_READ);
-	const struct label_disk *pair[2];
-	uint8_t place;
+	const struct label_disk *pair[2] = {NULL};
 
 	question.seen.has_record = attempt->record.generation;
 	question.seen.has_damaged_label = attempt_find_damaged(attempt);
 	question.seen.is_own = attempt->mirror->owner == LABEL_OWN;
-	question.seen.twins = find_twins(attempt, &place, pair);
+	question.seen.twins = find_twins(attempt, pair);
 	question.seen.diverged =
 		label_places(&attempt->record, &attempt->reading->group, LABEL_DIVERGED);
 	switch (start_decide(&question)) {
@@ -142,7 +153,7 @@ static enum outcome check_labels(struct attempt *attempt)
 	case START_RULE_NOT_OURS:
 		return refuse_stranger(attempt);
 	case START_RULE_TWINS:
-		return refuse_twins(attempt);
+		return refuse_twins(attempt, question.seen.twins, pair);
 	case START_RULE_DIVERGED:
 		return refuse_diverged(attempt, question.seen.diverged);
 	default:
@@ -154,12 +165,18 @@ static enum outcome read_labels(struct attempt *attempt)
 {
 	struct label_record *record = &attempt->record;
 	const char *uuid = attempt->mirror->uuid;
+	size_t count;
+	const struct label_disk *disks = label_scan_of_mirror(&attempt->list->scan, uuid, &count);
 
 	attempt->reading = labelled_list_read(attempt->list, uuid);
 	*record = attempt->reading->newest;
 	/* Nothing but clones. */
 	for (size_t i = 0; i < attempt->reading->count && !record->generation; i++)
 		*record = attempt->reading->disks[i].label.record;
+	/* Nothing but disks that cannot be told from their clones. The record only serves to say that. */
+	for (size_t i = 0; i < count && !attempt->reading->count && !record->generation; i++)
+		if (disks[i].label.kind == LABEL_VALID)
+			*record = disks[i].label.record;
 	if (!record->generation)
 		return UP_GO_ON;
 	(void)start_ask(uuid, record->shape.devices_id, 0, false, &attempt->answer);
@@ -329,7 +346,10 @@ static enum outcome check_disks(struct attempt *attempt)
 	if (!attempt->answer.used_by_others && !question.seen.is_undecided)
 		note_suspects(attempt, formatted);
 	question.absent = attempt_flawed_places(attempt);
-	question.seen.present = (uint16_t)~attempt_places_with(attempt, FLAW_ABSENT);
+	/* A clone changes nothing: the node starts as if the leg were absent. */
+	question.seen.present = (uint16_t) ~(attempt_places_with(attempt, FLAW_ABSENT) |
+					     attempt_places_with(attempt, FLAW_CLONE) |
+					     attempt_places_with(attempt, FLAW_TWINS));
 	question.seen.spoilt = attempt_places_with(attempt, FLAW_ROLLED_BACK) |
 			       attempt_places_with(attempt, FLAW_OVERWRITTEN) |
 			       attempt_places_with(attempt, FLAW_LOG_ERASED);
@@ -351,6 +371,12 @@ static enum outcome check_disks(struct attempt *attempt)
 
 /* --- the devices --- */
 
+static bool is_left_out(enum flaw flaw)
+{
+	return flaw == FLAW_OVERWRITTEN || flaw == FLAW_TOO_SMALL || flaw == FLAW_LARGE_SECTORS ||
+	       flaw == FLAW_READ_ONLY;
+}
+
 static enum outcome map_disks(struct attempt *attempt, char devices[DISK_PLACES][DISK_NUMBER_SIZE],
 			      struct table_request *request)
 {
@@ -366,9 +392,8 @@ static enum outcome map_disks(struct attempt *attempt, char devices[DISK_PLACES]
 		/* clogd finds a disk that is left out here when that can be used. */
 		if (label_is_id(id))
 			error = label_member_map(record->name, id,
-						 flaw == FLAW_TOO_SMALL || flaw == FLAW_OVERWRITTEN
-							 ? NULL
-							 : attempt->places[place].disk,
+						 is_left_out(flaw) ? NULL
+								   : attempt->places[place].disk,
 						 devices[place]);
 		else if (flaw != FLAW_NONE)
 			error = disk_placeholder(place, devices[place]);
@@ -504,6 +529,8 @@ static enum outcome start_mirror(struct attempt *attempt)
 		return outcome;
 	}
 	outcome = await_attached(attempt);
+	if (outcome == UP_DONE)
+		name_clones(attempt);
 	if (outcome == UP_DONE && *flaws)
 		attempt_warn(attempt, "it starts although %s", flaws);
 	return outcome;

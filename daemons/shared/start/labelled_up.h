@@ -10,8 +10,7 @@ struct labelled_up {
 	struct reporter reporter;
 	struct labelled_node node;
 	bool force, is_dry_run;
-	bool ignores_clones; /* that are there beside the right disks */
-	bool is_nosync;      /* for the first start of a new mirror */
+	bool is_nosync; /* for the first start of a new mirror */
 	struct label_options options;
 };
 

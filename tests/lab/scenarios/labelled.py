@@ -373,7 +373,7 @@ def labelled_spare_has_lost_its_label(lab: Lab) -> None:
 
 @scenario(**NEEDS, timeout=200)
 def labelled_leg_is_rolled_back_or_cloned(lab: Lab) -> None:
-    """A first leg that was restored from a snapshot gets a full copy. A clone is refused, beside its original or alone."""
+    """A first leg that was restored from a snapshot gets a full copy. A clone is ignored beside its original, and refused alone."""
     begin(lab)
     mirror = LabelledMirror(lab).create()
     mirror.wait_complete()
@@ -390,7 +390,8 @@ def labelled_leg_is_rolled_back_or_cloned(lab: Lab) -> None:
 
     lab.disks.write("other", 0, image_of(lab, "leg1"))
     connect(lab[1], "other")
-    assert f"{B} and {OTHER} both have the label" in refusal(lab[1], "up", "data")
+    assert f"{OTHER} is a clone of {B}" in mirror.up()
+    mirror.down()
     for disk in LEGS:
         lab[1].dm_remove(f"d{disk}")
     assert "is a clone" in refusal(lab[1], "up", "data")
