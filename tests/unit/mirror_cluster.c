@@ -139,10 +139,14 @@ static void answer_helper(struct harness *harness, uint32_t node)
 	struct engine *engine = harness_node(harness, node)->engine;
 	struct machine asked = *machine;
 	struct legs_sight sight = {.table_id = machine->table_id,
-				   .failing = machine->failing,
+				   .failing = machine->failing | machine->small,
+				   .unfit = machine->small,
 				   .replaced = machine->replaced,
 				   .disks = disks_of(machine)};
 
+	for (uint8_t place = 0; place < LEGS_MAX; place++)
+		if (machine->small & PLACE_BIT(place))
+			sight.obstacles[place] = OBSTACLE_SMALL;
 	sight.configured = sight.disks.shape.count;
 	sight.spares = sight.disks.shape.spares;
 	machine->identifies = machine->looks = machine->changes = machine->uses = false;
@@ -154,7 +158,12 @@ static void answer_helper(struct harness *harness, uint32_t node)
 	if (asked.changes && (!machine->luid || asked.layout.devices_id == machine->table_id)) {
 		engine_legs_changed(engine, harness->now_ms, HARNESS_UUID,
 				    machine->luid ? 0 : DEVICE_GONE, 0);
+	} else if (asked.changes && (legs_places_in_use(&asked.layout) & machine->refused)) {
+		engine_legs_changed(engine, harness->now_ms, HARNESS_UUID, -EINVAL, 0);
 	} else if (asked.changes) {
+		/* A table that was loaded and never used makes way. */
+		if (machine->loaded_id && machine->loaded_id != machine->table_id)
+			(void)harness_ask(harness, node, ULOG_DTR, machine->luid + 1);
 		construct(harness, node, machine->luid + 1, &asked.layout, "");
 		harness_suspend(harness, node, machine->luid);
 		engine_legs_changed(engine, harness->now_ms, HARNESS_UUID, 0, machine->loaded_id);

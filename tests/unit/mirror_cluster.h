@@ -18,6 +18,8 @@ struct machine {
 	struct disk_set set;
 	struct legs_entry entry;
 	uint16_t failing, replaced; /* as in struct legs_sight */
+	uint16_t small;             /* legs that are unfit, with OBSTACLE_SMALL */
+	uint16_t refused;           /* its kernel loads no table with one of these legs */
 	bool has_cache;             /* its legs need flushes, which the test answers */
 	bool is_labelled;           /* its tables have that word */
 	bool is_stuck;              /* its helper does not answer */

@@ -249,6 +249,26 @@ static void the_last_of_four_billion_regions_is_in_the_last_block(void **state)
 	}
 }
 
+static void each_flipped_bit_of_a_sealed_header_shows(void **state)
+{
+	const struct disklog_header header = {
+		DISKLOG_MAGIC, DISKLOG_VERSION, 100, 5, disklog_owner("u"), 8};
+	uint8_t block[512] = {0};
+
+	(void)state;
+	assert_false(disklog_copy_is_damaged(block, "u"));
+	disklog_header_encode(&header, block);
+	assert_false(disklog_copy_is_damaged(block, "u"));
+	assert_true(disklog_copy_is_damaged(block, "other"));
+	disklog_seal(block);
+	for (size_t bit = 0; bit < 8 * sizeof(block); bit++) {
+		assert_false(disklog_copy_is_damaged(block, "u"));
+		block[bit / 8] ^= (uint8_t)(1U << bit % 8);
+		assert_true(disklog_copy_is_damaged(block, "u"));
+		block[bit / 8] ^= (uint8_t)(1U << bit % 8);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -258,6 +278,7 @@ int main(void)
 		cmocka_unit_test(the_nodes_share_the_first_sector_with_the_note),
 		cmocka_unit_test(a_header_without_an_owner_is_read),
 		cmocka_unit_test(the_kind_follows_the_kernel),
+		cmocka_unit_test(each_flipped_bit_of_a_sealed_header_shows),
 		cmocka_unit_test(the_size_is_header_and_bitmap_in_whole_blocks),
 		cmocka_unit_test(region_zero_is_the_first_bit_at_byte_1024),
 		cmocka_unit_test(blocks_cut_the_bitmap_without_gap_or_overlap),

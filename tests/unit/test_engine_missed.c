@@ -249,6 +249,36 @@ static void a_node_ends_a_distrust_that_an_older_server_does_not_know(void **sta
 	cluster_end(harness);
 }
 
+static void a_leg_that_was_too_small_lacks_everything(void **state)
+{
+	struct harness *harness = start_and_miss_two_regions(true);
+
+	(void)state;
+	machines[2].small = 1;
+	set_failing(harness, 0);
+	cluster_assert_legs(5, "1");
+	machines[2].small = 0;
+	assert_copied_on_return(harness, REGIONS);
+}
+
+static void a_leg_that_one_kernel_refuses_is_dropped_again(void **state)
+{
+	struct harness *harness = start_and_miss_two_regions(true);
+	uint64_t epoch = machines[1].entry.epoch;
+
+	(void)state;
+	machines[2].refused = 1;
+	set_failing(harness, 0);
+	cluster_wait_ms(harness, 60000);
+	cluster_assert_legs(5, "1");
+	assert_int_equal(machines[1].entry.epoch, epoch + 2);
+	write_region(harness, 3, 9);
+	machines[2].refused = 0;
+	/* It ends between two periodic looks, because no region is handed out during one. */
+	cluster_wait_ms(harness, 182000);
+	assert_copied_on_return(harness, 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -259,6 +289,8 @@ int main(void)
 		cmocka_unit_test(missed_regions_survive_power_failures),
 		cmocka_unit_test(a_log_device_that_refuses_writes_is_not_tried_again_at_once),
 		cmocka_unit_test(without_labels_everything_is_copied),
+		cmocka_unit_test(a_leg_that_was_too_small_lacks_everything),
+		cmocka_unit_test(a_leg_that_one_kernel_refuses_is_dropped_again),
 		cmocka_unit_test(a_full_copy_of_an_overtaken_layout_does_not_end_the_record),
 		cmocka_unit_test(a_table_with_one_leg_never_hears_that_all_is_in_sync),
 		cmocka_unit_test(a_leg_that_is_dropped_while_the_log_is_in_doubt_lacks_everything),

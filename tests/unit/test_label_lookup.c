@@ -54,29 +54,68 @@ static void each_mirror_has_its_own_disks(void **state)
 	free(scan.disks);
 }
 
-static void the_original_is_found_before_its_clone(void **state)
+struct device {
+	const char *id, *id_in_label;
+	uint64_t generation;
+	const char *cluster;
+};
+
+static void add_device(struct label_scan *scan, const struct device *device)
 {
-	struct label_scan scan = make_scan();
-	struct label_disk *clone = add(&scan, 9, 1);
-	struct label_disk *original = add(&scan, 9, 1);
-	const struct label_disk *twin;
+	struct label_disk *disk = add(scan, 9, 1);
+
+	(void)snprintf(disk->hardware_id, DISK_ID_SIZE, "%s", device->id);
+	(void)snprintf(disk->label.header.hardware_id, DISK_ID_SIZE, "%s", device->id_in_label);
+	(void)snprintf(disk->label.record.cluster, LABEL_CLUSTER_SIZE, "%s", device->cluster);
+	disk->label.record.generation = device->generation;
+}
+
+static void the_original_is_told_from_its_clone(void **state)
+{
+	static const struct {
+		struct device original, other;
+		bool is_told;
+	} pairs[] = {
+		{{"naa.1", "naa.1", 5, "a"}, {"naa.2", "naa.1", 5, "a"}, true},
+		{{"naa.1", "naa.1", 5, "a"}, {"naa.2", "naa.1", 9, "b"}, true},
+		{{"naa.1", "naa.1", 5, "a"}, {"eui.2", "naa.1", 5, "a"}, true},
+		{{"naa.1", "naa.1", 5, "a"}, {"", "naa.1", 5, "a"}, true},
+		{{"serial.1", "serial.1", 5, "a"}, {"serial.2", "serial.1", 5, "a"}, true},
+		{{"", "", 5, "a"}, {"", "", 3, "a"}, true},
+		/* The first has taken the place of the second after an array migration. */
+		{{"naa.2", "naa.2", 9, "a"}, {"naa.1", "naa.1", 5, "a"}, true},
+		{{"", "", 5, "a"}, {"", "", 5, "a"}, false},
+		{{"", "", 5, "a"}, {"", "", 9, "b"}, false},
+		{{"", "", 0, ""}, {"", "", 5, ""}, false},
+		/* Two paths, and two clones. */
+		{{"naa.1", "naa.1", 5, "a"}, {"naa.1", "naa.1", 3, "a"}, false},
+		{{"naa.2", "naa.1", 5, "a"}, {"naa.3", "naa.1", 3, "a"}, false},
+	};
 
 	(void)state;
-	(void)snprintf(original->hardware_id, DISK_ID_SIZE, "naa.6001405000000001");
-	(void)snprintf(original->label.header.hardware_id, DISK_ID_SIZE, "naa.6001405000000001");
-	(void)snprintf(clone->hardware_id, DISK_ID_SIZE, "naa.6001405000000002");
-	clone->label = original->label;
-	label_scan_sort(&scan);
-	assert_false(label_disk_is_clone(label_scan_find(&scan, "u9", "label.1", &twin)));
-	assert_true(twin && label_disk_is_clone(twin));
-	free(scan.disks);
+	for (size_t i = 0; i < 2 * sizeof(pairs) / sizeof(pairs[0]); i++) {
+		struct label_scan scan = {.disks = memory_new(2, sizeof(*scan.disks))};
+		const struct label_disk *original = &scan.disks[i % 2];
+		const struct label_disk *other = &scan.disks[1 - i % 2];
+		const struct label_disk *found;
+		const struct label_disk *twin;
+
+		add_device(&scan, i % 2 ? &pairs[i / 2].other : &pairs[i / 2].original);
+		add_device(&scan, i % 2 ? &pairs[i / 2].original : &pairs[i / 2].other);
+		found = label_scan_find(&scan, "u9", "label.1", &twin);
+		assert_int_equal(found == original && !twin, pairs[i / 2].is_told);
+		assert_int_equal(!twin, pairs[i / 2].is_told);
+		assert_null(label_scan_find_original(&scan, original));
+		assert_ptr_equal(label_scan_find_original(&scan, other), twin ? NULL : original);
+		free(scan.disks);
+	}
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_mirror_has_its_own_disks),
-		cmocka_unit_test(the_original_is_found_before_its_clone),
+		cmocka_unit_test(the_original_is_told_from_its_clone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -68,9 +68,6 @@ static void a_label_must_be_written_for_its_device(void **state)
 	assert_false(label_fits_device(&plain, "lvm.a", LABEL_ON_VOLUME));
 	assert_false(label_fits_device(&plain, "naa.1", LABEL_ON_DISK));
 	assert_false(label_fits_device(&on_lun, "naa.1", LABEL_ON_REMOVABLE));
-
-	assert_true(label_is_clone(&on_lun, "lvm.a"));
-	assert_false(label_is_clone(&on_volume, "lvm.a"));
 }
 
 static void a_device_is_like_what_it_is_built_on(void **state)

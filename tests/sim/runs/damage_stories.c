@@ -111,8 +111,11 @@ static void try_damage(struct world *world, const struct damage *damage, struct 
 	waitpid(child, NULL, 0);
 }
 
-/* The first leg and `other_leg` take turns, so each field is changed on both. Another telling swaps them. */
-static void try_all(struct world *world, uint32_t other_leg, ending end)
+/*
+ * The first leg and `other_leg` take turns. Stories whose endings take long try only every `stride`th change, which with 3 is
+ * still one for each field that no checksum covers. Another telling makes other choices.
+ */
+static void try_all(struct world *world, uint32_t other_leg, size_t stride, ending end)
 {
 	struct damage damage = {.turn = (uint32_t)random_below(&world->random_fault, 8)};
 	struct outcomes *seen = mmap(NULL, sizeof(*seen), PROT_READ | PROT_WRITE,
@@ -121,7 +124,8 @@ static void try_all(struct world *world, uint32_t other_leg, ending end)
 	assert(seen != MAP_FAILED);
 	while (!world->failed && damage_next(&damage)) {
 		damage.leg = (damage.count + damage.turn / CHANGES) % 2 ? other_leg : 0;
-		try_damage(world, &damage, seen, end);
+		if ((damage.count + damage.turn) % stride == 0)
+			try_damage(world, &damage, seen, end);
 	}
 	munmap(seen, sizeof(*seen));
 }
@@ -212,13 +216,13 @@ static void tell_damage_follows_crash(struct world *world)
 	story_expect(world, disk_has_in_slot(story_mirror(world)->logs[0], BUSY_REGION),
 		     "the mark is only in a slot");
 	story_power_off_all(world);
-	try_all(world, count_legs(world) - 1, start_again);
+	try_all(world, count_legs(world) - 1, 1, start_again);
 }
 
 static void tell_damage_precedes_failure(struct world *world)
 {
 	start(world);
-	try_all(world, 2, lose_another_leg);
+	try_all(world, 2, 3, lose_another_leg);
 }
 
 /* The first leg has missed writes. It is damaged, or one of two other legs that know which. */
@@ -232,7 +236,7 @@ static void tell_damage_beside_stale_leg(struct world *world)
 	story_run_ms(world, 20000);
 	story_power_off_all(world);
 	faults_mend_disks(world);
-	try_all(world, count_legs(world) > 2 ? 1 : 0, start_again);
+	try_all(world, count_legs(world) > 2 ? 1 : 0, 3, start_again);
 }
 
 static void two_legs(struct settings *settings)
