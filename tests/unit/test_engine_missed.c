@@ -274,9 +274,11 @@ static void a_leg_that_one_kernel_refuses_is_dropped_again(void **state)
 	assert_int_equal(machines[1].entry.epoch, epoch + 2);
 	write_region(harness, 3, 9);
 	machines[2].refused = 0;
-	/* It ends between two periodic looks, because no region is handed out during one. */
 	cluster_wait_ms(harness, 182000);
-	assert_copied_on_return(harness, 2);
+	cluster_assert_legs(5, "1+0");
+	assert_int_equal(cluster_resync(harness), 2);
+	cluster_assert_legs(5, "01");
+	cluster_end(harness);
 }
 
 int main(void)
