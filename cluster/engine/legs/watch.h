@@ -59,6 +59,7 @@ struct legs_disk {
 	bool is_erasable; /* an administrator has returned it, knowing of another program's signature */
 	uint64_t returned_ms;   /* when it was put into use; 0: long ago, or it has failed since */
 	uint8_t failed_returns; /* in a row: it could be read, and writes failed at once */
+	bool was_refused;       /* the last time, the kernel did not even take a table with it */
 	uint64_t retry_ms;      /* after those, it counts as failing until then */
 };
 

@@ -96,7 +96,7 @@ enum report_level {
 	REPORT_DEBUG = 7,
 };
 
-/* Why a disk that works and is not in use must not be overwritten. */
+/* Why a disk that answers must not be overwritten, or cannot be part of a table. */
 enum disk_obstacle {
 	OBSTACLE_NONE,
 	OBSTACLE_BUSY,    /* it is mounted, or part of another device */
@@ -104,6 +104,8 @@ enum disk_obstacle {
 	OBSTACLE_SECTORS, /* its sectors are larger than the mirror's */
 	OBSTACLE_SIGNATURE, /* it has the mirror's label, and another program has formatted it since */
 	OBSTACLE_UNEXAMINED,
+	OBSTACLE_SMALL,
+	OBSTACLE_READ_ONLY,
 };
 
 /* What an administrator has ordered for single legs, a bit each. */
@@ -120,6 +122,7 @@ struct legs_sight {
 	uint8_t configured;   /* legs and spares in the administrator's table */
 	uint8_t spares;       /* of them */
 	uint16_t failing;     /* they do not answer, or answer with errors */
+	uint16_t unfit;       /* of these: the kernel would refuse them, and `obstacles` says why */
 	uint16_t silent;      /* of these: their only fault is that they do not answer */
 	uint16_t errors;      /* the kernel had errors of them under its present table */
 	uint16_t read_errors; /* of these: only reads have failed, as they do at a bad sector */

@@ -101,7 +101,6 @@ static int run(const struct command *command, int argc, char **argv)
 		request.up.force |= option == 'f';
 		request.up.is_dry_run |= option == 'n';
 	}
-	request.up.ignores_clones = request.up.force;
 	if ((request.is_all || request.is_boot) == (optind < argc))
 		return command_fail(command, "give the names of mirrors, or --all");
 	if (request.up.force && optind == argc)

@@ -93,7 +93,7 @@ static int wipe_disk(struct wipe *wipe)
 	if (label->kind == LABEL_NONE)
 		return report_no_label(wipe);
 	use = *label->header.uuid ? labelled_find_use(label) : LABELLED_UNUSED;
-	/* The mirror does not count on a clone, which must go before it can start again. */
+	/* The mirror does not count on a clone. */
 	if (use == LABELLED_IN_USE && !label_disk_is_clone(&wipe->disk))
 		return command_fail_to(
 			wipe->command,

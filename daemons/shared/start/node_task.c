@@ -54,9 +54,7 @@ static int start_all(const struct labelled_up *up, struct labelled_list *list)
 static int start(struct reporter reporter, enum on_node_action action, const char *const *words,
 		 size_t count)
 {
-	struct labelled_up up = {.reporter = reporter,
-				 .ignores_clones = action == ON_NODE_UP_ANYWAY,
-				 .is_dry_run = action == ON_NODE_CHECK_UP};
+	struct labelled_up up = {.reporter = reporter, .is_dry_run = action == ON_NODE_CHECK_UP};
 	struct labelled_list list;
 	int status = labelled_await_daemon(reporter, &up.node);
 

@@ -11,7 +11,7 @@
 
 enum on_node_action {
 	ON_NODE_UP,         /* words: UUIDs; none: all that the node sees */
-	ON_NODE_UP_ANYWAY,  /* the same, and clones beside the right disks are ignored */
+	ON_NODE_UP_ANYWAY,  /* the same; version 1.0 ignores clones only with this one */
 	ON_NODE_CHECK_UP,   /* the same, as a dry run */
 	ON_NODE_DOWN,       /* as labelled_down() */
 	ON_NODE_CHECK_DOWN, /* the same, as a dry run */

@@ -94,6 +94,7 @@ const struct story *scenarios_at(size_t index)
 		{sector_stories, sector_story_count},
 		{late_stories, late_story_count},
 		{log_stories, log_story_count},
+		{damage_stories, damage_story_count},
 		{thin_stories, thin_story_count},
 	};
 

@@ -182,6 +182,10 @@ extern const size_t thin_story_count;
 extern const struct story late_stories[];
 extern const size_t late_story_count;
 
+/* damage_stories.c */
+extern const struct story damage_stories[];
+extern const size_t damage_story_count;
+
 /* known_failures.c */
 struct known_failure {
 	struct story story;

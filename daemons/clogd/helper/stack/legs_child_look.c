@@ -13,6 +13,7 @@
 #include "daemons/clogd/helper/probe/multipath.h"
 #include "daemons/clogd/helper/stack/legs_child.h"
 #include "daemons/clogd/helper/stack/legs_child_disks.h"
+#include "daemons/clogd/helper/stack/legs_child_fit.h"
 #include "daemons/clogd/helper/stack/legs_child_label.h"
 #include "daemons/clogd/helper/stack/legs_child_request.h"
 #include "daemons/clogd/helper/stack/observe.h"
@@ -195,6 +196,7 @@ int legs_child_look(const struct legs_request *request, struct helper_legs *answ
 	/* Before the probes, or a leg that fails in between would seem to work again. A later error causes another look. */
 	sight->errors = read_errors(request, &mirror, &sight->read_errors);
 	probe_disks(request, &mirror, &disks, places.live | places.agreed, findings);
+	sight->unfit = legs_child_find_unfit(request, &mirror, findings);
 	labels = legs_child_judge_labels(request, &mirror, places.live | places.agreed, findings);
 	/* A disk that has another WWID while it is in use has none of the data. */
 	failing = (disks.strangers & places.agreed) | mirror.misdirected;
