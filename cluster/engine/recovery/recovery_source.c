@@ -28,7 +28,7 @@ static bool is_resyncing(const struct engine *engine, const struct locallog *log
 static void keep_source_out(struct engine *engine, const struct locallog *log, uint16_t place,
 			    const struct regionset *spoilt)
 {
-	uint64_t region_bytes = (uint64_t)log->active->args.region_size_sectors * 512;
+	unsigned long long region_bytes = log->active->args.region_size_sectors * 512ULL;
 	uint64_t first = regionset_next(spoilt, 0);
 	uint64_t last = first;
 
@@ -40,8 +40,7 @@ static void keep_source_out(struct engine *engine, const struct locallog *log, u
 		"%llu and %llu. Leg %d has the right data there, and stays out of use until you "
 		"return it",
 		node_log_name(log->uuid), (unsigned long long)regionset_count(spoilt),
-		(unsigned long long)(first * region_bytes),
-		(unsigned long long)((last + 1) * region_bytes), __builtin_ffs(place));
+		first * region_bytes, (last + 1) * region_bytes, __builtin_ffs(place));
 	(void)legs_set_offline(engine, log->uuid, (unsigned int)__builtin_ctz(place), true);
 }
 
@@ -57,7 +56,8 @@ static void distrust_copies(struct engine *engine, struct locallog *log)
 	uint16_t place = legs_place_of(engine, log->uuid, source->id);
 
 	take_unchecked(source);
-	recovery_collect_copying(log, source->checking);
+	if (log->recovery->started != REGION_NONE)
+		regionset_add(source->checking, (uint32_t)log->recovery->started);
 	if (source->is_confirmed && place && log->active && !regionset_is_empty(source->checking)) {
 		if (legs_complete_places(engine, log->uuid) == place)
 			regionset_add_all(source->to_repeat, source->checking);

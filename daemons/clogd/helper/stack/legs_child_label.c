@@ -124,10 +124,9 @@ static void judge_unused(struct look *look, uint8_t place)
 	/* It has writes that no other leg has, which only an administrator may give up. */
 	if (state == LABEL_DIVERGED && !(look->newest.entry.readd & PLACE_BIT(place)))
 		finding->obstacle = OBSTACLE_DATA;
-	else if (disk.is_busy)
-		finding->works = false;
-	/* Its own write map lacks those that were made with the log in memory. */
-	else if (state == LABEL_DIVERGED && label_disk_void_map(&disk, LABEL_DISK_HURRIED_MS))
+	/* The write map of a diverged disk lacks the writes that were made with the log in memory. */
+	else if (disk.is_busy ||
+		 (state == LABEL_DIVERGED && label_disk_void_map(&disk, LABEL_DISK_HURRIED_MS)))
 		finding->works = false;
 	else if (finding->obstacle == OBSTACLE_UNEXAMINED && state != LABEL_NO_MEMBER)
 		finding->obstacle = OBSTACLE_NONE;
