@@ -190,8 +190,8 @@ static size_t order_copies(struct session *session, const struct copy_step *step
 /* A leg is the only complete one while the legs before it are out of use, so it must have no bad sectors: `bad_legs`. */
 static void copy_differences(struct session *session, const struct plan *plan, uint16_t bad_legs)
 {
-	struct copy_step steps[MIRROR_LEGS_MAX];
-	size_t sources[MIRROR_LEGS_MAX];
+	struct copy_step steps[MIRROR_LEGS_MAX] = {0};
+	size_t sources[MIRROR_LEGS_MAX] = {0};
 	uint16_t passed_over = 0;
 	size_t count = 0;
 
