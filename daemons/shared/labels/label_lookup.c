@@ -92,7 +92,7 @@ const struct label_disk *label_scan_find(const struct label_scan *scan, const ch
 	for (size_t i = 0; i < count; i++)
 		if (label_disk_is(&disks[i], id) && (!found || is_clone_of(found, &disks[i])))
 			found = &disks[i];
-	for (size_t i = 0; i < count && !*twin; i++)
+	for (size_t i = 0; i < count && found && !*twin; i++)
 		if (label_disk_is(&disks[i], id) && &disks[i] != found &&
 		    !is_clone_of(&disks[i], found))
 			*twin = &disks[i];

@@ -373,7 +373,7 @@ def labelled_spare_has_lost_its_label(lab: Lab) -> None:
 
 @scenario(**NEEDS, timeout=200)
 def labelled_leg_is_rolled_back_or_cloned(lab: Lab) -> None:
-    """A first leg that was restored from a snapshot gets a full copy. A clone is ignored beside its original, and refused alone."""
+    """A first leg that was restored from a snapshot gets a full copy. A clone is ignored, and refused if it is alone."""
     begin(lab)
     mirror = LabelledMirror(lab).create()
     mirror.wait_complete()

@@ -26,7 +26,7 @@ struct damage {
 bool damage_next(struct damage *damage);
 bool damage_is_of_label(const struct damage *damage);
 void damage_describe(const struct damage *damage, char name[DAMAGE_NAME_SIZE]);
-/* False: the field has that value already, or the leg lacks the structure, which fails the story unless it is a slot. */
+/* False: the field has that value already, or the leg lacks the structure. Only slots may be lacking. */
 bool damage_apply(struct mirror *mirror, const struct damage *damage);
 
 #endif

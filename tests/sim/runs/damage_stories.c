@@ -148,10 +148,10 @@ static void expect_healing(struct world *world, uint32_t leg)
 	if (world->failed || !is_of_mirror(mirror, leg))
 		return;
 	faults_mend_disks(world);
-	for (uint8_t place = 0; place < count_legs(world); place++) {
+	for (uint32_t place = 0; place < count_legs(world); place++) {
 		const struct legs_entry entry = store_heard_entry(world->nodes[1], 0);
 
-		if (!legs_uses(&entry.layout, place))
+		if (!legs_uses(&entry.layout, (uint8_t)place))
 			story_set_leg_offline(world, 1, place, false);
 	}
 	for (int i = 0; i < 600 && !world->failed && !is_whole(world); i++)
