@@ -162,7 +162,7 @@ def go_through_changes(mirror, offset: int) -> None:
     assert_stays_out(mirror, 2, "it is too small")
     enlarge_again(mirror, sectors, offset)
 
-    remap(lab, "leg1", sectors - SECTORS_PER_MB, offset)
+    remap(lab, "leg1", sectors - 2 * SECTORS_PER_MB, offset)        # a labelled mirror leaves the end of its legs unused
     last = int(lab[1].run(f"blockdev --getsize64 {mirror.path}").out) // 4096 - 1
     lab[1].run(f"dd if=/dev/urandom of={mirror.path} bs=4k count=1 seek={last} oflag=direct", timeout=60)
     assert_stays_out(mirror, 2, "it is too small")
