@@ -16,7 +16,7 @@ from scenarios.thin import litter, start_zeroing
 DISKS = (*LEGS, "new")
 NEEDS = {"nodes": 3, "disks": dict.fromkeys(DISKS, "24M"), "thin": DISKS, "modules": ("dm_zero",),
          "tags": ("labelled", "late-writes"), "timeout": 300}
-LARGE = NEEDS | {"disks": dict.fromkeys(DISKS, "40G")}
+LARGE = NEEDS | {"disks": dict.fromkeys(DISKS, "16G")}
 A, B, NEW = (f"/dev/mapper/d{disk}" for disk in DISKS)
 CREATE = ("create", "data", A, B, "--without-fencing", "--size", "8M")
 CREATE_LARGE = (*CREATE[:-2], "--force")
