@@ -195,23 +195,30 @@ static void tell_power_fails_in_first_write(struct world *world)
 }
 
 /* The killed log writer's block lands after its successor has recorded another region. */
-static void tell_map_is_late(struct world *world)
+static void write_map_late(struct world *world, uint32_t region)
 {
-	struct disk *slow;
-	uint32_t writer;
+	struct disk *slow = story_mirror(world)->logs[1];
+	uint32_t writer = story_log_writer(world);
 
-	start(world);
-	slow = story_mirror(world)->logs[1];
-	writer = story_log_writer(world);
 	slow->slow_factor = 10000;
-	story_start_write(world, writer, REGION(3));
+	story_start_write(world, writer, REGION(region));
 	STORY_AWAIT(world, slow->writes > 0);
 	slow->slow_factor = 1;
 	node_kill_daemon(world->nodes[writer]);
-	story_write(world, writer % NODES + 1, REGION(5));
+	story_write(world, writer % NODES + 1, REGION(region + 2));
 	STORY_AWAIT(world, slow->writes_of[writer] == 0);
 	power_cycle(world);
 	story_expect(world, status_of(world, 1).has_write_map, "the map still counts");
+}
+
+/* Several times, because the successor repeats its writes, and the late one matters only if it comes after the last of these. */
+static void tell_map_is_late(struct world *world)
+{
+	start(world);
+	for (uint32_t region = 3; region < 27 && !world->failed; region += 4) {
+		write_map_late(world, region);
+		story_run_ms(world, 20000);
+	}
 	run_converge(world);
 }
 
