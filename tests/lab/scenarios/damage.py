@@ -96,7 +96,7 @@ def snapshot_beside_a_leg_is_left_alone(lab: Lab, present) -> None:
     assert "leg 1 (/dev/mapper/dother) is a clone" in mirror.up()
     mirror.write(lab[2])
     connect_all(lab, ["leg0"])
-    mirror.wait_complete()
+    wait_well(mirror)
     lab.each(mirror.verify)
     mirror.down()
     mirror.assert_same_data()
@@ -121,7 +121,7 @@ def snapshot_is_beside_a_leg_without_wwid(lab: Lab) -> None:
     lab.each(lambda node: connect_without_wwid(node, "other"))
     assert "/dev/mapper/dother is a clone of /dev/mapper/dleg0" in restart_on(mirror, lab[2])
     mirror.write(lab[2])
-    mirror.wait_complete()
+    wait_well(mirror)
     mirror.down()
     mirror.assert_same_data()
     assert image_of(lab, "other") == snapshot, "the snapshot was written to"
