@@ -11,6 +11,7 @@
 #include "daemons/clogd/helper/probe/multipath.h"
 #include "daemons/clogd/helper/stack/legs_child.h"
 #include "daemons/clogd/helper/stack/legs_child_disks.h"
+#include "daemons/clogd/helper/stack/legs_child_fit.h"
 #include "daemons/clogd/helper/stack/legs_child_label.h"
 #include "daemons/clogd/helper/stack/legs_child_request.h"
 #include "daemons/clogd/helper/stack/observe.h"
@@ -86,6 +87,13 @@ struct label_findings legs_child_judge_labels(const struct legs_request *request
 {
 	(void)request, (void)mirror, (void)in_use, (void)findings;
 	return (struct label_findings){0};
+}
+
+uint16_t legs_child_find_unfit(const struct legs_request *request, const struct legs_mirror *mirror,
+			       struct legs_finding findings[DISK_PLACES])
+{
+	(void)request, (void)mirror, (void)findings;
+	return 0;
 }
 
 void legs_child_tell_disks(const struct disk_devices *disks, uint16_t unusable,
