@@ -30,7 +30,8 @@ static int begin(void **state)
 			.path = paths[i],
 			.disk = {.sectors = 16 * MIB, .sector_bytes = 512, .hardware_id = "naa.1"},
 			.contents.is_empty = true,
-			.extent = {.disk = {*paths[i]}, .sectors = 1}};
+			.extent = {.disk = {*paths[i]}, .sectors = 1},
+			.whole = {.disk = {*paths[i]}, .sectors = 1}};
 	return 0;
 }
 
@@ -158,6 +159,17 @@ static void kept_data_is_not_cut_off(void **state)
 	assert_refused("A has no WWID");
 }
 
+static void disks_that_protect_nothing_need_a_confirmation(void **state)
+{
+	(void)state;
+	spare->whole = b->whole;
+	assert_loss("B and S are on the same disk");
+	request.keeps_data = true;
+	request.size_sectors = 12 * MIB;
+	strcpy(a->probe.signature.type, "LVM2_member");
+	assert_loss("A is a physical volume");
+}
+
 static void only_the_mirror_agent_owns_a_name(void **state)
 {
 	static const char cib[] =
@@ -193,6 +205,7 @@ int main(void)
 		TEST(contents_are_losses_and_users_are_refusals),
 		TEST(an_interrupted_creation_leaves_nothing_in_the_way),
 		TEST(kept_data_is_not_cut_off),
+		TEST(disks_that_protect_nothing_need_a_confirmation),
 		TEST(only_the_mirror_agent_owns_a_name),
 	};
 

@@ -225,6 +225,7 @@ static struct hazard_status parse_hazards(struct json_object *object)
 		.no_flush_above = json_string(object, "no_flush_above"),
 		.no_flush_below = json_string(object, "no_flush_below"),
 		.no_cache_claimed = json_string(object, "no_cache_claimed"),
+		.bypass = json_string(object, "bypass"),
 	};
 }
 

@@ -92,6 +92,7 @@ struct hazard_status {
 	const char *no_flush_above;
 	const char *no_flush_below;
 	const char *no_cache_claimed;
+	const char *bypass;
 };
 
 struct log_status {

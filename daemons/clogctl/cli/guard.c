@@ -24,6 +24,20 @@ void guard_add_loss(struct guard *guard, const char *format, ...)
 	text_append(guard->losses, sizeof(guard->losses), "%s\n", line);
 }
 
+void guard_add_risk(struct guard *guard, const char *format, ...)
+{
+	char risk[LOSS_SIZE];
+	va_list values;
+
+	va_start(values, format);
+	(void)vsnprintf(risk, sizeof(risk), format, values);
+	va_end(values);
+	if (guard->is_forced)
+		(void)command_fail_to(guard->command, "warning: %s", risk);
+	else
+		guard_add_loss(guard, "%s", risk);
+}
+
 static void report_losses(struct guard *guard, const char *ending)
 {
 	char *rest;

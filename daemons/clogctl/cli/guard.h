@@ -27,6 +27,9 @@ struct guard {
 /* A sentence without a full stop, which names the disk and what would be lost there. */
 void guard_add_loss(struct guard *guard, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+/* The same for data that could be lost later. --force is often given for other reasons, so then this is printed as a warning. */
+void guard_add_risk(struct guard *guard, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 /* False has been reported, and the command ends with CTL_ATTENTION. Either way the guard forgets the losses. */
 bool guard_allows(struct guard *guard);
 

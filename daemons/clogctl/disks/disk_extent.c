@@ -95,7 +95,18 @@ static bool follow_map(const char *folder, char *device, struct disk_extent *ext
 	return true;
 }
 
-void disk_extent_find(const char *sysfs, uint64_t number, struct disk_extent *extent)
+/* Any map of a single device, such as a volume of several segments, or an encrypted one. */
+static bool follow_only_slave(const char *folder, char *device)
+{
+	char slave[NUMBER_SIZE];
+
+	if (find_slaves(folder, slave) != 1)
+		return false;
+	memcpy(device, slave, NUMBER_SIZE);
+	return true;
+}
+
+static void find(const char *sysfs, uint64_t number, bool is_whole, struct disk_extent *extent)
 {
 	char device[NUMBER_SIZE];
 	char folder[FOLDER_SIZE];
@@ -106,7 +117,8 @@ void disk_extent_find(const char *sysfs, uint64_t number, struct disk_extent *ex
 	*extent = (struct disk_extent){.sectors = read_number(folder, "size")};
 	for (int layer = 0; layer < LAYERS_MAX; layer++) {
 		if (!follow_partition(folder, device, extent) &&
-		    !follow_loop(folder, device, extent) && !follow_map(folder, device, extent))
+		    !follow_loop(folder, device, extent) && !follow_map(folder, device, extent) &&
+		    !(is_whole && follow_only_slave(folder, device)))
 			break;
 		(void)snprintf(folder, sizeof(folder), "%s/%s", sysfs, device);
 	}
@@ -115,6 +127,18 @@ void disk_extent_find(const char *sysfs, uint64_t number, struct disk_extent *ex
 	leg_disk_identify(sysfs, device, &disk);
 	(void)snprintf(extent->disk, sizeof(extent->disk), "%s", *disk.id ? disk.id : device);
 	extent->disk_sectors = read_number(folder, "size");
+}
+
+void disk_extent_find(const char *sysfs, uint64_t number, struct disk_extent *extent)
+{
+	find(sysfs, number, false, extent);
+}
+
+void disk_extent_find_whole(const char *sysfs, uint64_t number, struct disk_extent *extent)
+{
+	find(sysfs, number, true, extent);
+	extent->start_sector = 0;
+	extent->sectors = UINT64_MAX;
 }
 
 /* Some enclosures report one serial number for all their disks: a different size tells those apart. */

@@ -21,6 +21,8 @@ struct disk_extent {
  * Does no I/O on the device. `sysfs` is LEG_DISK_SYSFS.
  */
 void disk_extent_find(const char *sysfs, uint64_t number, struct disk_extent *extent);
+/* All of the disk that the device is a part of, whatever maps lie between. Two of these overlap if they are the same disk. */
+void disk_extent_find_whole(const char *sysfs, uint64_t number, struct disk_extent *extent);
 bool disk_extents_overlap(const struct disk_extent *one, const struct disk_extent *other);
 
 #endif

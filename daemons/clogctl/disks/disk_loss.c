@@ -80,3 +80,10 @@ void disk_loss_add(struct guard *guard, const char *path, const struct label *la
 	guard_add_loss(guard, "%s is not empty: it has %s. %s", path, what,
 		       *advice ? advice : "That would be lost");
 }
+
+void disk_loss_add_shared(struct guard *guard, const char *one, const char *other)
+{
+	guard_add_risk(guard,
+		       "%s and %s are on the same disk, so both copies would be lost with it", one,
+		       other);
+}

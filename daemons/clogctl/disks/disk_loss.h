@@ -20,5 +20,7 @@ void disk_loss_read(const char *path, const struct label *label, struct disk_con
 /* Tells the guard what the disk has, unless it is empty. `advice` follows that, and may be "". */
 void disk_loss_add(struct guard *guard, const char *path, const struct label *label,
 		   const struct disk_contents *contents, const char *advice);
+/* Two legs or spares, named for people, are parts of one disk. */
+void disk_loss_add_shared(struct guard *guard, const char *one, const char *other);
 
 #endif

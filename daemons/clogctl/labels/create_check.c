@@ -23,6 +23,7 @@ void create_check_survey(struct create_request *request)
 		(void)device_node_parse(disk->disk.number, &major_number, &minor_number);
 		number = makedev(major_number, minor_number);
 		disk_extent_find(LEG_DISK_SYSFS, number, &disk->extent);
+		disk_extent_find_whole(LEG_DISK_SYSFS, number, &disk->whole);
 		disk_users_find(LEG_DISK_SYSFS, "/proc/self/mountinfo", number, &disk->users);
 		label_disk_read(&disk->disk, 1, LABEL_DISK_PATIENT_MS);
 		if (!disk->disk.error)
@@ -156,6 +157,22 @@ static void add_losses(const struct create_request *request, const struct create
 			      describe_fate(request, disk));
 }
 
+/* A file system cannot be mounted from a disk that the mirror holds, but LVM's volumes can share that disk with the mirror. */
+static void add_risks(const struct create_request *request, const struct create_disk *disk,
+		      struct guard *guard)
+{
+	for (const struct create_disk *other = request->disks; other < disk; other++)
+		if (disk_extents_overlap(&other->whole, &disk->whole))
+			disk_loss_add_shared(guard, other->path, disk->path);
+	if (is_kept(request, disk) && strcmp(disk->probe.signature.type, "LVM2_member") == 0)
+		guard_add_risk(
+			guard,
+			"%s is a physical volume, so LVM may use it directly, and its writes "
+			"would bypass the mirror. Create an empty mirror and use pvmove, or "
+			"reject that disk in LVM's global_filter on all nodes",
+			disk->path);
+}
+
 /* The mirror gets the largest sectors of its legs, and what is on it may need smaller ones. */
 static bool check_sectors(const struct create_request *request, const struct create_disk *disk,
 			  struct create_plan *plan)
@@ -280,8 +297,10 @@ bool create_check(const struct create_request *request, struct create_plan *plan
 			return false;
 	if (!check_regions(request, plan) || !choose_size(request, plan))
 		return false;
-	for (const struct create_disk *disk = request->disks; disk < end; disk++)
+	for (const struct create_disk *disk = request->disks; disk < end; disk++) {
 		add_losses(request, disk, guard);
+		add_risks(request, disk, guard);
+	}
 	add_cut_off(request, plan, guard);
 	return true;
 }

@@ -16,6 +16,7 @@ struct create_disk {
 	struct disk_probe probe;
 	struct disk_contents contents;
 	struct disk_extent extent;
+	struct disk_extent whole; /* the disk that it is a part of */
 	struct disk_users users;
 	bool is_unlabelled_leg; /* or log device, of a mirror that this node remembers */
 	enum labelled_use use;  /* of its label */

@@ -9,6 +9,7 @@
 #include "daemons/clogctl/print/text.h"
 #include "daemons/shared/client/json_read.h"
 #include "daemons/shared/files/disk_set_file.h"
+#include "daemons/shared/files/label_file.h"
 
 static void add_text(struct json_object *object, const char *key, const char *text)
 {
@@ -104,6 +105,12 @@ static struct json_object *describe_disk(const struct label_scan *scan,
 	if (*header->uuid) {
 		add_text(object, "mirror", header->name);
 		add_text(object, "uuid", header->uuid);
+	} else if (*disk->hardware_id) {
+		char name[LABEL_NAME_SIZE];
+
+		label_file_name_unlabelled(disk->hardware_id, name);
+		if (*name)
+			add_text(object, "mirror", name);
 	}
 	if (disk->label.kind != LABEL_VALID)
 		return object;
@@ -365,7 +372,9 @@ void examine_report_print(struct json_object *report, FILE *out)
 			continue;
 		fprintf(out, "%s: %s", json_string(disk, "device"), json_string(disk, "state"));
 		if (*json_string(disk, "mirror"))
-			fprintf(out, "; it was labelled for %s", json_string(disk, "mirror"));
+			fprintf(out, "; it %s %s",
+				*json_string(disk, "uuid") ? "was labelled for" : "belongs to",
+				json_string(disk, "mirror"));
 		fputc('\n', out);
 	}
 	if (!json_length(mirrors) && !json_length(disks))

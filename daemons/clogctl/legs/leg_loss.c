@@ -43,7 +43,13 @@ static bool judge(struct guard *guard, const struct log_status *log, uint32_t nu
 	}
 	if (log->legs[number - 1].is_formatted || (disk && *disk->signature))
 		leg_loss_add_formatted(guard, log, number);
-	else if (disk && has_diverged(log->uuid, &disk->label))
+	else if (!disk)
+		guard_add_loss(guard,
+			       "this node cannot read the label of leg %" PRIu32
+			       " of %s: connect its disk first. If the leg has diverged, the order "
+			       "would have it overwritten as soon as it is back",
+			       number, log->title);
+	else if (has_diverged(log->uuid, &disk->label))
 		guard_add_loss(guard,
 			       "leg %" PRIu32
 			       " of %s has diverged (see 'clogctl examine'), and the "

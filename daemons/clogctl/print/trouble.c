@@ -220,6 +220,16 @@ static void say_state_directory(const struct log_status *log, struct trouble *tr
 		    log->hazards.state_directory);
 }
 
+static void say_bypass(const struct log_status *log, struct trouble *trouble)
+{
+	text_append(
+		trouble->text, sizeof(trouble->text),
+		"the volume %s is directly on a leg, so its writes bypass the mirror; deactivate "
+		"it, reject that disk in LVM's global_filter, and name that leg in "
+		"'clogctl verify --copy-from LEG %s'",
+		log->hazards.bypass, log->title);
+}
+
 static void say_no_flush(const struct log_status *log, struct trouble *trouble)
 {
 	text_append(
@@ -274,6 +284,7 @@ size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 		{*log->hazards.state_directory, SEVERITY_WARNING, say_state_directory, false},
 		{log->sizes_differ, SEVERITY_WARNING, say_sizes, false},
 		/* To a node that is cut off all others look dead. */
+		{*log->hazards.bypass, SEVERITY_CRITICAL, say_bypass, false},
 		{log->waits_for_fencing && !is_in_state(log, "frozen"), SEVERITY_CRITICAL,
 		 say_fencing, false},
 		{is_in_state(log, "joining"), SEVERITY_WARNING, say_reason, true},

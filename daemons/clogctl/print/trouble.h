@@ -17,7 +17,7 @@ struct trouble {
 	char text[1280]; /* one line, without the name of the log */
 };
 
-#define TROUBLES_MAX 19
+#define TROUBLES_MAX 20
 
 /* The gravest first; returns how many. */
 size_t log_troubles(const struct log_status *log, struct trouble *troubles);

@@ -6,6 +6,7 @@
 #include <sys/sysmacros.h>
 #include <time.h>
 
+#include "daemons/clogctl/disks/disk_extent.h"
 #include "daemons/clogctl/disks/disk_loss.h"
 #include "daemons/clogctl/redefine/redefine_label.h"
 #include "daemons/clogctl/start/labelled_command.h"
@@ -70,6 +71,31 @@ static bool check_mirror(const struct table_device *device, const struct defined
 	return !shares(device, mirror->disks.numbers[LEGS_LOG_PLACE]) ||
 	       redefine_plan_refuse(plan, "%s has the log of this mirror: name another disk",
 				    device->path);
+}
+
+/* A leg that is being replaced stays in the plan until its successor is complete. */
+static void add_shared_disks(const struct table_device *device, const struct defined_mirror *mirror,
+			     const struct redefine_plan *plan, struct guard *guard)
+{
+	struct disk_extent own;
+
+	disk_extent_find_whole(LEG_DISK_SYSFS, device->number, &own);
+	for (uint8_t place = 0; place < mirror->shape.count; place++) {
+		struct disk_extent other;
+		unsigned major_number;
+		unsigned minor_number;
+		char leg[16];
+
+		if (!memchr(plan->redefinition.sources, place, DISK_PLACES) ||
+		    (plan->replaces &&
+		     strcmp(plan->replaces, mirror->disks.list.ids[place]) == 0) ||
+		    !device_node_parse(mirror->disks.numbers[place], &major_number, &minor_number))
+			continue;
+		disk_extent_find_whole(LEG_DISK_SYSFS, makedev(major_number, minor_number), &other);
+		(void)snprintf(leg, sizeof(leg), "leg %d", place + 1);
+		if (disk_extents_overlap(&own, &other))
+			disk_loss_add_shared(guard, device->path, leg);
+	}
 }
 
 /* --- what is on it --- */
@@ -173,8 +199,11 @@ bool redefine_disk_check(const struct defined_mirror *mirror, struct redefine_pl
 					    error == -ENOTBLK ? "not a block device"
 							      : strerror(-error));
 	(void)snprintf(number, sizeof(number), "%u:%u", major(device.number), minor(device.number));
-	return check_mirror(&device, mirror, plan) &&
-	       new_disk_fits(path, device.bytes / SECTOR_BYTES, device.block_bytes, &needs,
+	if (!check_mirror(&device, mirror, plan))
+		return false;
+	if (place != LEGS_LOG_PLACE)
+		add_shared_disks(&device, mirror, plan, guard);
+	return new_disk_fits(path, device.bytes / SECTOR_BYTES, device.block_bytes, &needs,
 			     plan->reason, sizeof(plan->reason)) &&
 	       new_disk_is_free(path, number, plan->reason, sizeof(plan->reason)) &&
 	       check_content(mirror, plan, place, overwrite, guard);

@@ -361,6 +361,7 @@ static struct json_object *make_hazards(const struct uuidmap *all, const char *d
 		[HAZARD_NO_FLUSH_ABOVE] = "no_flush_above",
 		[HAZARD_NO_FLUSH_BELOW] = "no_flush_below",
 		[HAZARD_NO_CACHE_CLAIMED] = "no_cache_claimed",
+		[HAZARD_BYPASS] = "bypass",
 	};
 	const struct device_hazards *hazards = all ? uuidmap_find(all, device) : NULL;
 	struct json_object *object = json_object_new_object();

@@ -18,7 +18,7 @@ struct search {
 	struct uuidmap *found;
 	enum hazard hazard;
 	char path[DISK_NAME_SIZE];
-	const char *origin; /* the device that lacks flushes */
+	const char *origin; /* the device from which the search has begun */
 	const char *mountinfo;
 	unsigned loop_devices;
 };
@@ -138,4 +138,34 @@ void hazards_add_lack_of_flush(struct uuidmap *found, const char *device)
 		return;
 	search.hazard = HAZARD_NO_FLUSH_BELOW;
 	block_tree_up(device, &search, add_unless_origin);
+}
+
+/* --- volumes on a leg --- */
+
+/* The UUIDs of clogd's own devices only look like LVM's. */
+static bool add_if_volume(void *context, const char *device)
+{
+	struct search *search = context;
+	char uuid[sizeof("LVM-clogd0")];
+
+	if (block_tree_read(device, "dm/uuid", uuid, sizeof(uuid)) &&
+	    strncmp(uuid, "LVM-", strlen("LVM-")) == 0 && strcmp(uuid, "LVM-clogd0") != 0) {
+		disk_name(&DISK_ROOTS, device, search->path);
+		add(search, search->origin);
+	}
+	return true;
+}
+
+static bool add_volumes_on(void *context, const char *leg)
+{
+	block_tree_holders(leg, context, add_if_volume);
+	return true;
+}
+
+void hazards_add_bypass(struct uuidmap *found, const char *device)
+{
+	struct search search = {.found = found, .hazard = HAZARD_BYPASS, .origin = device};
+
+	if (block_tree_name_ends_with(device, LEGS_WRITE_SUFFIX))
+		block_tree_slaves(device, &search, add_volumes_on);
 }

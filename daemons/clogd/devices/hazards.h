@@ -19,6 +19,8 @@ enum hazard {
 	HAZARD_NO_FLUSH_BELOW,
 	/* The read device of a split mirror could not claim a write cache (legs_plan.h). */
 	HAZARD_NO_CACHE_CLAIMED,
+	/* A logical volume is on a leg without a label, so its writes reach no other leg. */
+	HAZARD_BYPASS,
 	HAZARDS,
 };
 
@@ -35,5 +37,7 @@ void hazards_add_swap(struct uuidmap *found, const char *swaps, const char *moun
 void hazards_add_state_directory(struct uuidmap *found, const char *path, const char *mountinfo);
 /* For a device that queue_limits_judge() has found to lack flushes. */
 void hazards_add_lack_of_flush(struct uuidmap *found, const char *device);
+/* For any device-mapper device. */
+void hazards_add_bypass(struct uuidmap *found, const char *device);
 
 #endif

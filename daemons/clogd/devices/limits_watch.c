@@ -164,6 +164,7 @@ static bool check_device(void *context, const char *device)
 		 !(before && before->wanted == wanted);
 	if (verdict.lacks_flush)
 		hazards_add_lack_of_flush(&watch->new_hazards, device);
+	hazards_add_bypass(&watch->new_hazards, device);
 	if ((is_due && watch->outdated_count == OUTDATED_MAX) || uuidmap_find(&watch->seen, device))
 		return true;
 	seen = memory_new(1, sizeof(*seen));

@@ -3,6 +3,7 @@
 
 #include <glob.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "cluster/state/label/label_verdict.h"
 #include "daemons/shared/files/disk_set_file.h"
@@ -59,6 +60,7 @@ void label_file_list(void *context, void (*take)(void *context, const struct lab
 struct unlabelled_search {
 	const char *hardware_id, *other_id;
 	bool is_found;
+	char *name; /* NULL, or room for that of the mirror */
 };
 
 static void search_unlabelled(void *context, const struct label_record *record)
@@ -72,7 +74,11 @@ static void search_unlabelled(void *context, const struct label_record *record)
 	if (!disk_set_file_load(record->uuid, &set, &node))
 		label_record_get_set(record, &set);
 	place = disk_set_place_of(&set, search->hardware_id);
-	search->is_found |= place >= 0 && place != disk_set_place_of(&set, search->other_id);
+	if (place >= 0 && place != disk_set_place_of(&set, search->other_id)) {
+		search->is_found = true;
+		if (search->name)
+			memcpy(search->name, record->name, LABEL_NAME_SIZE);
+	}
 	disk_set_free(&set);
 }
 
@@ -83,6 +89,13 @@ bool label_file_has_unlabelled(const char *hardware_id, const char *other_id)
 	if (!label_is_id(hardware_id))
 		label_file_list(&search, search_unlabelled);
 	return search.is_found;
+}
+
+void label_file_name_unlabelled(const char *hardware_id, char name[LABEL_NAME_SIZE])
+{
+	*name = '\0';
+	label_file_list(&(struct unlabelled_search){hardware_id, "", .name = name},
+			search_unlabelled);
 }
 
 void label_file_set_down(const char *uuid, bool is_down)

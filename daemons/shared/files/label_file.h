@@ -23,6 +23,8 @@ void label_file_list(void *context, void (*take)(void *context, const struct lab
  * may be "".
  */
 bool label_file_has_unlabelled(const char *hardware_id, const char *other_id);
+/* The name of that mirror, or "". */
+void label_file_name_unlabelled(const char *hardware_id, char name[LABEL_NAME_SIZE]);
 
 /* Whether "clogctl down" was the last command for the mirror since this node booted, or the boot has left it to Pacemaker. */
 void label_file_set_down(const char *uuid, bool is_down);

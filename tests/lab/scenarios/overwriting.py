@@ -11,6 +11,7 @@ from lablib.legs import LEGS, SOON, lasting_state, start_daemons_anew
 from lablib.node import Node
 from lablib.scenario import scenario
 from scenarios.labelled import fail_leg, mend_leg
+from scenarios.overwritten import LVM
 
 DISKS = (*LEGS, "new", "other")
 NEEDS = {"nodes": 2, "disks": dict.fromkeys(DISKS, "17M"), "modules": ("dm_zero", "loop"), "tags": ("labelled", "overwriting"),
@@ -154,6 +155,7 @@ def returning_leg_is_not_overwritten_unasked(lab: Lab) -> None:
     mend_leg(lab, "leg0")
     disconnect_all(lab, "leg1")
     mirror.up("--force")
+    assert "connect its disk first" in refusal(lab[1], *back)
     connect_all(lab, ["leg1"])
     with unchanged(lab, "leg1"):
         wait_until(lambda: mirror.status(lab[1])["legs"][1].get("obstacle"), "clogd has found the other leg")
@@ -163,3 +165,36 @@ def returning_leg_is_not_overwritten_unasked(lab: Lab) -> None:
     mirror.verify(lab[2])
     mirror.down()
     mirror.assert_same_data()
+
+
+@scenario(**NEEDS)
+def disks_that_protect_nothing_are_not_accepted(lab: Lab) -> None:
+    """Two parts of one disk, for each command that takes a disk. And a physical volume, which LVM would use past the mirror."""
+    start_daemons_anew(lab, lasting_state, SOON)
+    connect_all(lab, DISKS)
+    node, half = lab[1], 8 * MB // 512
+    first, second = "/dev/mapper/first", "/dev/mapper/second"
+    lab.each(lambda each: each.dm_create("first", f"0 {half} linear {NEW} 0", uuid="part1-first"))
+    segments = f"0 8 linear {NEW} {2 * half - 8}\n8 {half - 8} linear {NEW} {half}"
+    lab.each(lambda each: each.run(f"echo '{segments}' | dmsetup create second --uuid part2-second && dmsetup mknodes second"))
+    with unchanged(lab, "new"):
+        assert "are on the same disk" in refusal(node, "create", "data", first, second, "--without-fencing")
+    must(node, "create", "data", first, A, "--without-fencing")
+    wait_until(lambda: node.clogctl_run("status").status == 0, "the mirror is complete")
+    for words in (("add", second), ("add", second, "--spare"), ("replace", "2", second)):
+        assert f"{second} and leg 1 are on the same disk" in refusal(node, "leg", "data", *words)
+    must(node, "leg", "data", "replace", "1", second, "--dry-run")
+    assert "warning: " in must(node, "leg", "data", "add", second, "--dry-run", "--force").err
+    must(node, "destroy", "data", "--force")
+
+    node.run(f"pvcreate {LVM} {B}")
+    keep = ("create", "kept", B, OTHER, "--keep-data", "--size", "12M", "--without-fencing")
+    assert "would bypass the mirror" in refusal(node, *keep)
+    assert "would bypass the mirror" in must(node, *keep, "--force").err
+    assert node.clogctl("examine", "--json", B)["disks"][0]["mirror"] == "kept"
+    node.dm_create("volume", f"0 8 linear {B} 2048", uuid="LVM-volume")
+    wait_until(lambda: node.clogctl_run("check").status == 2, "the volume on the leg is critical")
+    lab.note(node.clogctl_run("check").out.strip())
+    assert "volume is directly on a leg" in node.clogctl_run("check").out
+    node.dm_remove("volume")
+    wait_until(lambda: node.clogctl_run("check").status == 0, "all is well")
