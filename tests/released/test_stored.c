@@ -226,10 +226,24 @@ static void the_note_of_a_replacement_is_read(void **state)
 	assert_int_equal(seen.logs, 1);
 }
 
-static void take_record(void *context, const char *uuid, const void *bytes, size_t size)
+struct wanted_file {
+	const char *uuid;
+	struct bytes_buffer *content;
+};
+
+static void take_file(void *context, const char *uuid, const void *bytes, size_t size)
 {
-	assert_string_equal(uuid, UUID);
-	bytes_put_raw(context, bytes, size);
+	const struct wanted_file *wanted = context;
+
+	assert_string_equal(uuid, wanted->uuid);
+	bytes_put_raw(wanted->content, bytes, size);
+}
+
+/* The only file of that kind must belong to the mirror with that UUID. */
+static void load_file(enum saved_kind kind, const char *uuid, struct bytes_buffer *content)
+{
+	bytes_reset(content);
+	legs_file_load(kind, &(struct wanted_file){uuid, content}, take_file);
 }
 
 /* For the caller to free. */
@@ -237,7 +251,7 @@ static struct bytes_buffer load_record(enum saved_kind what, struct bytes_reader
 {
 	struct bytes_buffer record = {0};
 
-	legs_file_load(what, &record, take_record);
+	load_file(what, UUID, &record);
 	assert_int_not_equal(record.size, 0);
 	bytes_reader_init(reader, record.data, record.size);
 	return record;
@@ -342,7 +356,7 @@ static void the_disk_set_and_the_witness_are_read(void **state)
 	uint32_t node;
 
 	(void)state;
-	legs_file_load(SAVED_DISK_SET, &file, take_record);
+	load_file(SAVED_DISK_SET, UUID, &file);
 	assert_true(disk_set_load(file.data, file.size, &set, &node));
 	assert_int_equal(node, 3);
 	assert_int_equal(set.shape.devices_id, 5);
@@ -532,13 +546,6 @@ static void the_log_area_of_a_labelled_disk_is_read(void **state)
 	free(bytes);
 }
 
-static void take_labelled(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	assert_string_equal(uuid, LABELLED_UUID);
-	bytes_reset(context);
-	bytes_put_raw(context, bytes, size);
-}
-
 static void the_saved_files_of_a_labelled_mirror_are_read(void **state)
 {
 	struct label_generations generations;
@@ -548,21 +555,21 @@ static void the_saved_files_of_a_labelled_mirror_are_read(void **state)
 	struct legs_entry entry;
 
 	(void)state;
-	legs_file_load(SAVED_LABEL, &file, take_labelled);
+	load_file(SAVED_LABEL, LABELLED_UUID, &file);
 	assert_int_equal(file.size, LABEL_BLOCK_BYTES);
 	assert_int_equal(label_record_decode(file.data, &record), LABEL_VALID);
 	assert_string_equal(record.members[1].id, COMPLETE_ID);
 
-	legs_file_load(SAVED_LEGS, &file, take_labelled);
+	load_file(SAVED_LEGS, LABELLED_UUID, &file);
 	assert_true(legs_entry_load(file.data, file.size, &entry));
 	assert_false(legs_uses(&entry.layout, 0));
 	assert_true(legs_is_complete(&entry.layout, 1));
 
-	legs_file_load(SAVED_GENERATIONS, &file, take_labelled);
+	load_file(SAVED_GENERATIONS, LABELLED_UUID, &file);
 	assert_true(label_generations_decode(file.data, file.size, &generations));
 	assert_int_equal(label_generations_find(&generations, STALE_ID), 8);
 
-	legs_file_load(SAVED_PREFERENCE, &file, take_labelled);
+	load_file(SAVED_PREFERENCE, LABELLED_UUID, &file);
 	assert_int_equal(file.size, strlen(COMPLETE_ID));
 	assert_memory_equal(file.data, COMPLETE_ID, file.size);
 	bytes_free(&file);
@@ -681,12 +688,6 @@ static void the_backup_of_a_header_is_read(void **state)
 	free(bytes);
 }
 
-static void take_mapped(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	assert_string_equal(uuid, MAPPED_UUID);
-	bytes_put_raw(context, bytes, size);
-}
-
 static void the_names_of_a_failed_disk_are_read(void **state)
 {
 	const struct seen_disk seen = disk_set_file_find_seen(MAPPED_UUID, NULL, FAILED_ID);
@@ -702,7 +703,7 @@ static void the_names_of_a_failed_disk_are_read(void **state)
 
 	disk_set_file_load_seen(MAPPED_UUID, &disks);
 	disk_set_file_encode_seen(&disks, &published);
-	legs_file_load(SAVED_SEEN_DISKS, &saved, take_mapped);
+	load_file(SAVED_SEEN_DISKS, MAPPED_UUID, &saved);
 	assert_int_equal(saved.size, published.size);
 	assert_memory_equal(saved.data, published.data, saved.size);
 	bytes_free(&published);

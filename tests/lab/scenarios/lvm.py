@@ -8,7 +8,7 @@ from lablib.host.channel import Result
 from lablib.host.disks import parse_log
 from lablib.host.errors import LabTimeout
 from lablib.host.san import San
-from lablib.legs import SOON, fail_disk, start_daemons_anew, wait_degraded, wait_well
+from lablib.legs import SOON, copied, fail_disk, start_daemons_anew, wait_degraded, wait_well
 from lablib.node import Node
 from lablib.programs import gfs2, pacemaker
 from lablib.programs.mirror import parse_mirror_status
@@ -384,8 +384,8 @@ def lvm_old_mirror_is_adopted(lab: Lab) -> None:
     mirror.nodes = living
     mirror.start()
     mirror.wait_in_sync()
-    copied = sum(mirror.status(node)["counters"]["regions_recovered"] for node in living)
-    assert copied == len(dirty), f"{copied} regions were copied, {len(dirty)} were dirty"
+    count = copied(mirror, living)
+    assert count == len(dirty), f"{count} regions were copied, {len(dirty)} were dirty"
     assert SENTINEL.decode() in two.run(sentinel).out, "a region that was in sync was copied"
     Stripe(mirror.path, old.number, 8, 4).verify(two)
     lab.note(f"{len(dirty)} of {REGIONS} regions were dirty, and copied")

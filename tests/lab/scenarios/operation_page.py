@@ -5,7 +5,7 @@ from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, Stripe, wait_in_use, wait_until
 from lablib.host.san import Array, San
 from lablib.labelled import LabelledMirror, connect_all, image_of, must, refusal
-from lablib.legs import SOON, lasting_state, start_daemon, start_daemons_anew, wait_degraded, wait_well
+from lablib.legs import SOON, copied, lasting_state, start_daemon, start_daemons_anew, wait_degraded, wait_well
 from lablib.load import VerifiedLoad, await_more_writes, stop_loads
 from lablib.node import Node
 from lablib.programs import debian
@@ -102,8 +102,8 @@ def lose_an_array_and_the_power(lab: Lab, mirror: LabelledMirror) -> None:
     lab.arrays[0].boot()
     lab.each(lambda node: node.log_in(lab.arrays[0]))
     mirror.wait_complete()
-    copied = sum(mirror.status(node)["counters"]["regions_recovered"] for node in lab.nodes)
-    assert 4 <= copied < mirror.status(lab[1])["regions"] // 2, copied
+    count = copied(mirror, lab.nodes)
+    assert 4 <= count < mirror.status(lab[1])["regions"] // 2, count
 
 
 @scenario(tags=("san", "manual", "labelled"), nodes=2, disks=DISKS, san=SAN, modules=("dm_zero",), timeout=900)

@@ -6,6 +6,7 @@ from typing import Sequence
 from lablib.cluster import Lab
 from lablib.clustered import SLOTS_REST_S, ClusterMirror, assert_replicas_agree, start_daemons, wait_until
 from lablib.effort import Rounds
+from lablib.legs import copied
 from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.scenario import scenario
@@ -50,10 +51,6 @@ def come_back(lab: Lab, mirror: ClusterMirror, nodes: Sequence[Node]) -> None:
     mirror.wait_in_sync()
 
 
-def regions_resynced(mirror: ClusterMirror, nodes: Sequence[Node]) -> int:
-    return sum(mirror.status(node)["counters"]["regions_recovered"] for node in nodes)
-
-
 @scenario(tags=TAGS, timeout=90, rounds=Rounds(default=1, full=10, timeout_s=180))
 def node_dies_with_marks_in_its_slot(lab: Lab, rounds: int) -> None:
     """The legs differ where the bitmap says clean: the others read the slot, and resync little more than that."""
@@ -63,14 +60,14 @@ def node_dies_with_marks_in_its_slot(lab: Lab, rounds: int) -> None:
         assert len(hidden) <= TRIES_PER_KILL * rounds, f"regions that only the slot named: {hidden}"
         victim = lab.nodes[len(hidden) % lab.node_count]
         survivors = [node for node in lab.nodes if node is not victim]
-        before = regions_resynced(mirror, survivors)
+        before = copied(mirror, survivors)
         hidden.append(write_and_die(lab, mirror, [victim]))
         lab.wait_quorate([node.ident for node in survivors])
         changed = time.monotonic()
         wait_until(lambda: not lab.compare("leg0", "leg1"), "identical legs", REPAIR_S)
         seconds.append(time.monotonic() - changed)
         come_back(lab, mirror, [victim])
-        resynced.append(regions_resynced(mirror, survivors) - before)
+        resynced.append(copied(mirror, survivors) - before)
         assert resynced[-1] < REGIONS // 4, resynced
     lab.note(f"regions that differed and were clean in the bitmap: {hidden}; resynced: {resynced}; "
              f"identical at most {max(seconds):.1f} s after the membership change")
@@ -89,7 +86,7 @@ def power_fails_with_marks_in_all_slots(lab: Lab, rounds: int) -> None:
         crashed_log = lab.disks.read("log")
         come_back(lab, mirror, lab.nodes)
         lab.assert_same("leg0", "leg1")
-        resynced.append(regions_resynced(mirror, lab.nodes))
+        resynced.append(copied(mirror, lab.nodes))
         assert resynced[-1] < REGIONS // 2, resynced
     lab.note(f"regions that differed and were clean in the bitmap: {hidden}; resynced: {resynced}")
     mirror.end()
@@ -116,7 +113,7 @@ def daemons_end_while_slots_are_used(lab: Lab) -> None:
     writer = lab[mirror.status(lab[1])["writer"]]
     second, third = [node for node in lab.nodes if node is not writer]
     loads = start_loads(lab.nodes, mirror.path, size_mb=8)
-    before = regions_resynced(mirror, [writer, third])
+    before = copied(mirror, [writer, third])
     await_slot_writes(mirror, lab.nodes)
     mirror.assert_equal_legs()
 
@@ -126,7 +123,7 @@ def daemons_end_while_slots_are_used(lab: Lab) -> None:
     await_slot_writes(mirror, [writer, third])
     second.start_clogd(OPTIONS)
     writes_go_on(mirror, loads, second)
-    assert regions_resynced(mirror, [writer, third]) == before, "a daemon's death needs no resync"
+    assert copied(mirror, [writer, third]) == before, "a daemon's death needs no resync"
 
     await_slot_writes(mirror, [writer])
     writer.kill_clogd()

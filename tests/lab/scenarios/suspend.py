@@ -6,6 +6,7 @@ from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, Gate, Stripe, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
                               verify_on_another_node, wait_until)
 from lablib.effort import Rounds
+from lablib.legs import copied
 from lablib.load import await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.dm import table_lock
@@ -15,10 +16,6 @@ from lablib.scenario import scenario
 TAGS = ("suspend",)
 REGION_32K = 64             # sectors: 2048 regions on the lab's legs
 RESTING_S = 2               # long enough for what must not happen
-
-
-def regions_recovered(lab: Lab, mirror: ClusterMirror) -> int:
-    return sum(mirror.status(node)["counters"]["regions_recovered"] for node in lab.nodes)
 
 
 @scenario(tags=TAGS, rounds=Rounds(default=2, full=20, timeout_s=30))
@@ -41,9 +38,9 @@ def suspended_while_it_syncs(lab: Lab, rounds: int) -> None:
                    f"regions are copied while {left} is suspended")
         mirror.suspend()
         assert [mirror.status(node)["recovering"] for node in lab.nodes] == [[]] * 3, "copies of suspended nodes"
-        count = regions_recovered(lab, mirror)
+        count = copied(mirror, lab.nodes)
         time.sleep(RESTING_S / 4)
-        assert regions_recovered(lab, mirror) == count, "a suspended mirror copies"
+        assert copied(mirror, lab.nodes) == count, "a suspended mirror copies"
         mirror.resume()
     lab.each(lambda node: node.dm_undelay("late", "leg1"))
     mirror.wait_in_sync()

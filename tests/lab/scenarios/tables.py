@@ -7,6 +7,7 @@ from lablib.cluster import Lab
 from lablib.clustered import (ClusterMirror, Gate, assert_replicas_agree, fill_legs, start_daemons, stripes_for,
                               verify_on_another_node, wait_until)
 from lablib.host.disks import LOG_BITMAP_OFFSET, LOG_HEADER
+from lablib.legs import copied
 from lablib.node import Node
 from lablib.scenario import scenario
 
@@ -99,7 +100,7 @@ def clogd_takes_over_log(lab: Lab) -> None:
     start_daemons(lab)
     clean = stop_mid_sync(lab, [lab[2]], log="disk")
     mirror = finish_sync(lab, lab.nodes, clean)
-    recovered = sum(mirror.status(node)["counters"]["regions_recovered"] for node in lab.nodes)
+    recovered = copied(mirror, lab.nodes)
     assert recovered == REGIONS - clean, f"{recovered} regions copied, {REGIONS - clean} were out of sync"
     assert_replicas_agree(lab)
     mirror.end()
@@ -121,7 +122,7 @@ def only_cleared_bits_are_copied(lab: Lab) -> None:
         lab.disks.write("leg1", region * REGION_BYTES + 4096, b"damage")
     lab.disks.write("log", LOG_BITMAP_OFFSET, bytes(bitmap))
     mirror = finish_sync(lab, lab.nodes, REGIONS - len(damaged))
-    recovered = sum(mirror.status(node)["counters"]["regions_recovered"] for node in lab.nodes)
+    recovered = copied(mirror, lab.nodes)
     assert recovered == len(damaged), f"{recovered} regions were copied"
     mirror.end()
 
@@ -136,7 +137,7 @@ def lvm_new_log(lab: Lab, fill: int, in_sync: int) -> None:
     lab.disks.write("log", 0, LOG_HEADER.pack(MAGIC, 2, 2**64 - 1))
     start_daemons(lab)
     mirror = finish_sync(lab, lab.nodes, in_sync)
-    recovered = sum(mirror.status(node)["counters"]["regions_recovered"] for node in lab.nodes)
+    recovered = copied(mirror, lab.nodes)
     assert recovered == REGIONS - in_sync, recovered
     assert_replicas_agree(lab)
     mirror.end()

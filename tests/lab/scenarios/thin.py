@@ -10,7 +10,7 @@ from lablib.cluster import Lab
 from lablib.clustered import Stripe, wait_until
 from lablib.host.san import San
 from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all, must, refusal
-from lablib.legs import LEGS, SOON, hold_lock, lasting_state, start_daemon, start_daemons_anew, wait_well
+from lablib.legs import LEGS, SOON, copied, hold_lock, lasting_state, start_daemon, start_daemons_anew, wait_well
 from lablib.node import Node
 from lablib.programs.clogd import SIGTERM
 from lablib.programs.released import BEFORE_1_0, TODAY, released
@@ -30,10 +30,6 @@ def litter(lab: Lab, disks: Sequence[str] = NAMES) -> None:
     for disk in disks:
         for offset in range(6 * MB, lab.disks.sizes[disk] - MB, 4 * MB):
             lab.disks.write(disk, offset, os.urandom(512))
-
-
-def count_copies(mirror: LabelledMirror) -> int:
-    return sum(mirror.status(node)["counters"]["regions_recovered"] for node in mirror.nodes)
 
 
 def written_mb(mirror: LabelledMirror) -> float:
@@ -78,7 +74,7 @@ def live_on_thin_disks(lab: Lab, paths: Sequence[str], offset: int) -> LabelledM
     status = mirror.status(lab[2])
     allocated = [lab.disks.allocated(disk) // MB for disk in NAMES]
     lab.note(f"create took {time.monotonic() - begun:.1f} s; MiB allocated: {allocated}")
-    assert status["in_sync"] == status["regions"] and count_copies(mirror) == 0 and written_mb(mirror) == 0
+    assert status["in_sync"] == status["regions"] and copied(mirror) == 0 and written_mb(mirror) == 0
     assert lab.disks.read("leg0", offset, SIZE_MB * MB).count(0) == SIZE_MB * MB
     wait_well(mirror)
 
@@ -91,13 +87,13 @@ def live_on_thin_disks(lab: Lab, paths: Sequence[str], offset: int) -> LabelledM
     assert SIZE_MB / 100 <= read_mb(lab[1], paths[0]) - before <= SIZE_MB / 25
 
     assert "what was written is being copied" in replace_first_leg(mirror, paths[2])
-    lab.note(f"the replacement copied {count_copies(mirror) / REGIONS_PER_MB} MiB of {SIZE_MB}, with {SIZE_MB // 100} written")
-    assert SIZE_MB / 100 <= count_copies(mirror) / REGIONS_PER_MB <= SIZE_MB / 50
+    lab.note(f"the replacement copied {copied(mirror) / REGIONS_PER_MB} MiB of {SIZE_MB}, with {SIZE_MB // 100} written")
+    assert SIZE_MB / 100 <= copied(mirror) / REGIONS_PER_MB <= SIZE_MB / 50
 
-    copies = count_copies(mirror)
+    copies = copied(mirror)
     assert "resynced" not in must(lab[2], "grow", mirror.name, "--size", f"{2 * SIZE_MB}M").out
     wait_well(mirror)
-    assert count_copies(mirror) == copies
+    assert copied(mirror) == copies
     mirror.written.append(Stripe(mirror.path, 5, 2 * SIZE_MB - 1, 1))
     mirror.written[-1].write(lab[1])
     assert_equal(mirror, ("leg1", "leg2"), offset)
@@ -130,7 +126,7 @@ def thin_mirror_copies_what_was_written(lab: Lab) -> None:
     wait_until(lambda: mirror.status(lab[1])["legs"][2]["state"] == "in use", "the spare has all data", 60)
     must(lab[1], "leg", mirror.name, "remove", "/dev/mapper/dleg1")
     wait_well(mirror)
-    assert count_copies(mirror) / REGIONS_PER_MB <= 2 * SIZE_MB / 50
+    assert copied(mirror) / REGIONS_PER_MB <= 2 * SIZE_MB / 50
     assert lab.disks.allocated("leg3") <= (SIZE_MB / 25 + LABEL_MB) * MB
     assert_equal(mirror, ("leg2", "leg3"))
 
@@ -141,7 +137,7 @@ def thin_mirror_copies_what_was_written(lab: Lab) -> None:
     subprocess.run(["cp", "--sparse=always", snapshot, lab.disks.path("leg2")], check=True)
     mirror.up()
     wait_well(mirror)
-    assert SIZE_MB / 100 <= count_copies(mirror) / REGIONS_PER_MB <= 2 * SIZE_MB / 50
+    assert SIZE_MB / 100 <= copied(mirror) / REGIONS_PER_MB <= 2 * SIZE_MB / 50
     assert_equal(mirror, ("leg2", "leg3"))
     lab.each(mirror.verify)
 
@@ -180,7 +176,7 @@ def unzeroed_disk_gets_a_full_copy(lab: Lab, disk: str) -> None:
     told = replace_first_leg(mirror, f"/dev/mapper/d{disk or 'leg2'}", *([] if disk else ["--full-copy"]))
     lab.note(told)
     assert "everything is being copied" in told and ("keeps its data" in told) == (disk == "leg2")
-    assert count_copies(mirror) >= 24 * REGIONS_PER_MB and written_mb(mirror) >= 24
+    assert copied(mirror) >= 24 * REGIONS_PER_MB and written_mb(mirror) >= 24
     assert_equal(mirror, ("leg1", disk or "leg2"))
     lab.each(mirror.verify)
     mirror.down()
@@ -282,7 +278,7 @@ def long_zeroing_is_interrupted(lab: Lab) -> None:
     growing.wait(check=False)
     must(lab[2], "grow", mirror.name, "--size", "200M")
     wait_well(mirror)
-    assert count_copies(mirror) == 0
+    assert copied(mirror) == 0
     assert_equal(mirror, LEGS)
     lab.each(mirror.verify)
     mirror.down()
