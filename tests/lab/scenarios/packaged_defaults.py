@@ -2,7 +2,7 @@
 """What an administrator gets who pastes docs/deploy.md and sets nothing."""
 from lablib import deploy_page
 from lablib.cluster import Lab
-from lablib.clustered import fill_legs, wait_until
+from lablib.clustered import wait_until
 from lablib.deploy_page import COMMAND_S
 from lablib.node import Node
 from lablib.programs import debian
@@ -17,7 +17,6 @@ SENDMAIL = f"printf '#!/bin/sh\\ncat >>{MAILBOX}\\n' >/usr/sbin/sendmail; chmod 
           timeout=900, default=False, tags=("deployed",))
 def packaged_defaults(lab: Lab) -> None:
     """Corosync has a key. One node makes the monthly comparison, and the one that has sendmail reports a difference."""
-    fill_legs(lab)
     deploy_page.link_disks(lab, {"leg-a": "leg0", "leg-b": "leg1"})
     deploy_page.build_package(lab)
     paste_page(lab)
