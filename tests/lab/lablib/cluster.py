@@ -43,7 +43,7 @@ class Lab:
         self.memory = memory
         self.with_corosync = corosync
         self.token_ms = token_ms
-        self.totem = ""         # one more line for that section of corosync.conf
+        self.totem = ""         # more lines for that section of corosync.conf
         self.modules = modules
         self.build = os.path.abspath(build)
         self.linux = linux
