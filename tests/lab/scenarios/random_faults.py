@@ -49,7 +49,7 @@ class Cluster:
         self.mirror = LabelledMirror(lab)
         self.ledger = Ledger(self.mirror, SIZE_MB, seed)
         self.size_mb = SIZE_MB
-        self.legs = list(DISKS[:2])                                 # as the episode has found them
+        self.legs = list(DISKS[:2])                                 # in their order, as the episode has found them
         self.targets: dict[tuple[Node, str], str] = {}              # of the disks that are not well
         self.sides = dict.fromkeys(lab.nodes, 0)
         self.booted: set[Node] = set()
@@ -157,7 +157,7 @@ class Cluster:
             if log.get("verified", {}).get("unreadable"):
                 self.compare(node)
                 break
-        self.legs = [disk for disk in DISKS if path_of(disk) in [leg.get("path") for leg in legs]]
+        self.legs = [disk for leg in legs for disk in DISKS if path_of(disk) == leg.get("path")]
         return all(status == 0 for status, _ in logs)
 
     def settle(self) -> None:
@@ -193,6 +193,9 @@ class Episode:
         commands = [self.compare, self.take_leg_out, self.change_legs, self.change_legs, self.grow, self.prefer,
                     self.limit_resync, self.restart_mirror]
         events = chance.choices(faults, k=chance.randint(2, 3)) + chance.choices(commands, k=chance.randint(1, 2))
+        # Until the new space is copied, the first leg is the only complete one, and so must not be the one that fails.
+        if self.grow in events:
+            self.weak_leg = self.cluster.legs[-1]
         with concurrent.futures.ThreadPoolExecutor(len(events)) as pool:
             for ended in [pool.submit(self._happen, event, random.Random(chance.random())) for event in events]:
                 ended.result()
