@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/engine/disk/label_check.h"
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/peers.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -97,6 +98,16 @@ void orphan_flushed(struct engine *engine, uint64_t serial, int result)
 		end_wait(engine, at, result >= 0);
 }
 
+/* The check of the labels leaves out a leg that was just dropped, although the table may have written to another disk there. */
+static bool has_outdated_legs(const struct engine *engine, const char *uuid)
+{
+	const struct regionlog *state = replica_find(engine->replica, uuid);
+
+	return state &&
+	       legs_of_table(engine, uuid, &(struct logargs){.devices_id = state->devices_id})
+		       .are_outdated;
+}
+
 void orphan_follow(struct engine *engine)
 {
 	for (struct orphan **at = &engine->orphans; *at;) {
@@ -105,7 +116,8 @@ void orphan_follow(struct engine *engine)
 				     : -EINPROGRESS;
 
 		if (result != -EINPROGRESS || engine->now_ms >= (*at)->give_up_ms)
-			end_wait(engine, at, result == 0);
+			end_wait(engine, at,
+				 result == 0 && !has_outdated_legs(engine, (*at)->request.uuid));
 		else
 			at = &(*at)->next;
 	}
