@@ -335,6 +335,7 @@ void status_free(struct status *status)
 	free(status->node.members.ids);
 	free(status->node.other_half.ids);
 	free(status->node.unfenced.ids);
+	free(status->node.fencing_kept_on_by.ids);
 	free(status->node.attempts);
 	free(status->node.missing);
 	free(status->node.counters.entries);
