@@ -12,16 +12,17 @@
 #include "tests/unit/clogctl_samples.h"
 
 #define LEG(state, rest) "{\"state\":\"" state "\"" rest "}"
-#define LEGS(first, second, rest)                                  \
-	SAMPLE_STATUS(SAMPLE_LOG("m", "uuid-m", "active", "", 127, \
+#define SYNCED(regions, first, second, rest)                           \
+	SAMPLE_STATUS(SAMPLE_LOG("m", "uuid-m", "active", "", regions, \
 				 "\"legs\":[" first "," second "]," rest))
-#define STATUS(second, rest) LEGS(LEG("in use", ""), second, rest)
-#define IN_USE               STATUS(LEG("in use", ""), "")
-#define ORDERED              STATUS(LEG("in use", ",\"taken_out\":true"), "")
-#define CHANGING             STATUS(LEG("not in use", ",\"taken_out\":true"), "\"changing_legs\":[1,3],")
-#define OUT                  STATUS(LEG("not in use", ",\"taken_out\":true"), "")
-#define FAILED               STATUS(LEG("not in use", ",\"failing_on\":[2]"), "")
-#define COPYING              STATUS(LEG("copying", ""), "")
+#define LEGS(first, second, rest) SYNCED(127, first, second, rest)
+#define STATUS(second, rest)      LEGS(LEG("in use", ""), second, rest)
+#define IN_USE                    STATUS(LEG("in use", ""), "")
+#define ORDERED                   STATUS(LEG("in use", ",\"taken_out\":true"), "")
+#define CHANGING                  STATUS(LEG("not in use", ",\"taken_out\":true"), "\"changing_legs\":[1,3],")
+#define OUT                       STATUS(LEG("not in use", ",\"taken_out\":true"), "")
+#define FAILED                    STATUS(LEG("not in use", ",\"failing_on\":[2]"), "")
+#define COPYING                   STATUS(LEG("copying", ""), "")
 
 /* The daemon: what it says to the order, and its statuses one after the other, the last one for good. */
 static struct {
@@ -98,6 +99,8 @@ static void a_leg_is_out_when_no_node_uses_it(void **state)
 static void a_leg_is_back_while_it_is_copied(void **state)
 {
 	static const char *const copied[] = {OUT, OUT, COPYING, NULL};
+	static const char *const all_copied[] = {
+		OUT, SYNCED(128, LEG("in use", ""), LEG("copying", ""), ""), NULL};
 	static const char *const complete[] = {OUT, IN_USE, NULL};
 	char text[1024];
 
@@ -108,6 +111,8 @@ static void a_leg_is_back_while_it_is_copied(void **state)
 	assert_string_equal(lab.order, "leg return 2 uuid-m");
 	assert_string_equal(text,
 			    "leg 2 of m is in use again, and 512.0 KiB are being copied to it\n");
+	assert_int_equal(run("return", "2", all_copied, text), 0);
+	assert_string_equal(text, "leg 2 of m is in use again\n");
 	assert_int_equal(run("return", "2", complete, text), 0);
 	assert_string_equal(text, "leg 2 of m is in use again, and complete\n");
 }

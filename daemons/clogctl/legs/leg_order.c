@@ -118,13 +118,16 @@ static void say_done(const struct leg_order *order)
 	else if (strcmp(order->leg->state, "spare") == 0)
 		fprintf(order->done, "leg %" PRIu32 " of %s is a spare again\n", order->number,
 			title);
-	else if (strcmp(order->leg->state, "copying") == 0)
+	else if (strcmp(order->leg->state, "copying") != 0)
+		fprintf(order->done, "leg %" PRIu32 " of %s is in use again, and complete\n",
+			order->number, title);
+	else if (log_unsynced_bytes(order->log) > 0)
 		fprintf(order->done,
 			"leg %" PRIu32 " of %s is in use again, and %s are being copied to it\n",
 			order->number, title, bytes);
-	else
-		fprintf(order->done, "leg %" PRIu32 " of %s is in use again, and complete\n",
-			order->number, title);
+	else /* the copy has ended, but the nodes have yet to agree that the leg is complete */
+		fprintf(order->done, "leg %" PRIu32 " of %s is in use again\n", order->number,
+			title);
 }
 
 /* The order stands. */
