@@ -114,7 +114,7 @@ void engine_trust_labels(struct engine *engine, const char *uuid);
 /* Asks all nodes for something (proposals/proposals.h). The answer is PROPOSAL_VOTING, or PROPOSAL_REFUSED with a reason. */
 void engine_propose(struct engine *engine, uint64_t now_ms, const char *uuid,
 		    const struct proposal *proposal, struct proposal_status *answer);
-/* Of the last proposal that this daemon has made for the mirror; PROPOSAL_NONE for any other. */
+/* Of this daemon's last proposal for the mirror, or of the last command's before it; PROPOSAL_NONE for any other. */
 void engine_proposal_status(const struct engine *engine, const char *uuid, uint64_t serial,
 			    struct proposal_status *status);
 /* The answer to ports->prepare. Identities must be valid (state/record/disk_set.h). */

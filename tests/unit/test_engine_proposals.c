@@ -80,6 +80,23 @@ static void a_mirror_that_all_nodes_have_suspended_with_new_tables_is_busy(void 
 	cluster_end(harness);
 }
 
+/* After a short copy, the daemon proposes to remove the old leg before the command has asked for its result. */
+static void automatic_proposals_leave_the_result_of_a_command(void **state)
+{
+	struct harness *harness = cluster_start(NODES, false);
+	struct proposal task = {.kind = PROPOSAL_TASK, .timeout_ms = 10000, .text = "text"};
+	struct proposal_status command = submit(harness, 1, task);
+
+	(void)state;
+	assert_accepted(outcome(harness, 1, command));
+	task.is_automatic = true;
+	for (int i = 0; i < 2; i++) {
+		assert_accepted(propose(harness, task));
+		assert_accepted(outcome(harness, 1, command));
+	}
+	cluster_end(harness);
+}
+
 static void a_leg_is_replaced_and_copied_in_full(void **state)
 {
 	struct harness *harness = cluster_start(NODES, false);
@@ -514,6 +531,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_mirror_that_all_nodes_have_suspended_with_new_tables_is_busy),
+		cmocka_unit_test(automatic_proposals_leave_the_result_of_a_command),
 		cmocka_unit_test(a_leg_is_replaced_and_copied_in_full),
 		cmocka_unit_test(a_table_from_before_a_replacement_does_not_undo_it),
 		cmocka_unit_test(a_table_that_is_resumed_during_a_replacement_is_refused),

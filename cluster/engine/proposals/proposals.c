@@ -46,6 +46,9 @@ struct ballot {
 struct outcome {
 	char uuid[ULOG_UUID_SIZE];
 	struct proposal_status status;
+	bool is_automatic;
+	/* Of the last command before that proposal: the command polls, and the daemon may propose in between. */
+	struct proposal_status earlier;
 };
 
 struct proposals {
@@ -184,7 +187,7 @@ static void check_bad_sectors(struct engine *engine, const char *uuid,
 				       "may have the only copy: run 'clogctl verify --copy'"});
 }
 
-static void keep_outcome(struct engine *engine, const char *uuid,
+static void keep_outcome(struct engine *engine, const char *uuid, bool is_automatic,
 			 const struct proposal_status *status)
 {
 	struct outcome *outcome = find_outcome(engine, uuid);
@@ -194,6 +197,9 @@ static void keep_outcome(struct engine *engine, const char *uuid,
 		ulog_uuid_copy(outcome->uuid, uuid);
 		mirror_need(engine, outcome->uuid)->outcome = outcome;
 	}
+	if (!outcome->is_automatic)
+		outcome->earlier = outcome->status;
+	outcome->is_automatic = is_automatic;
 	outcome->status = *status;
 }
 
@@ -222,7 +228,7 @@ void proposals_propose(struct engine *engine, const char *uuid, const struct pro
 	if (answer->state != PROPOSAL_VOTING)
 		return;
 	answer->serial = message.serial = ++need_proposals(engine)->last_serial;
-	keep_outcome(engine, uuid, answer);
+	keep_outcome(engine, uuid, proposal->is_automatic, answer);
 	send_message(engine, uuid, &message);
 }
 
@@ -233,6 +239,8 @@ void proposals_status(const struct engine *engine, const char *uuid, uint64_t se
 	const struct ballot *ballot = find_open(engine, uuid, serial);
 
 	*status = (struct proposal_status){.state = PROPOSAL_NONE};
+	if (outcome && serial && outcome->earlier.serial == serial)
+		*status = outcome->earlier;
 	if (!outcome || outcome->status.serial != serial)
 		return;
 	*status = outcome->status;
