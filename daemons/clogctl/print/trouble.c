@@ -283,8 +283,8 @@ size_t log_troubles(const struct log_status *log, struct trouble *troubles)
 		{*log->hazards.swap, SEVERITY_WARNING, say_swap, false},
 		{*log->hazards.state_directory, SEVERITY_WARNING, say_state_directory, false},
 		{log->sizes_differ, SEVERITY_WARNING, say_sizes, false},
-		/* To a node that is cut off all others look dead. */
 		{*log->hazards.bypass, SEVERITY_CRITICAL, say_bypass, false},
+		/* To a node that is cut off all others look dead. */
 		{log->waits_for_fencing && !is_in_state(log, "frozen"), SEVERITY_CRITICAL,
 		 say_fencing, false},
 		{is_in_state(log, "joining"), SEVERITY_WARNING, say_reason, true},
