@@ -16,27 +16,6 @@
 #include "common/memory.h"
 #include "tests/released/mixed.h"
 
-/* The second release brought the handling of legs, comparisons and limits. */
-#define KNOWS_LEGS (RELEASED_NUMBER >= 2)
-
-/* The third knows disks by their identities. */
-#define KNOWS_DISKS (RELEASED_NUMBER >= 3)
-
-/* The fourth has labels, and changes a mirror's disks by a vote. */
-#define KNOWS_PROPOSALS (RELEASED_NUMBER >= 4)
-
-/* Those before the fifth expect -ENOENT instead. */
-#define KNOWS_DEVICE_GONE (RELEASED_NUMBER >= 5)
-
-/* The fifth also saves fencings and the generations of labels, numbers its flushes, and is asked about disks that hang. */
-#define KNOWS_FENCINGS (RELEASED_NUMBER >= 5)
-
-/* The sixth, 1.0, has one port for all that it saves, and one for all changes of a device. */
-#define HAS_MERGED_PORTS (RELEASED_NUMBER >= 6)
-
-/* It also repairs bad sectors, runs the administrator's commands, and keeps the log on all legs. */
-#define KNOWS_REPAIRS (RELEASED_NUMBER >= 6)
-
 #define LIST_MAX 64 /* entries of a list in a status */
 
 static struct released *running;
@@ -61,10 +40,16 @@ MEMBERS_OF_quorum(SAME_VALUE);
 MEMBERS_OF_report_level(SAME_VALUE);
 MEMBERS_OF_ulog_type(SAME_VALUE);
 MEMBERS_OF_view_change(SAME_VALUE);
-#if KNOWS_LEGS
 MEMBERS_OF_engine_offline(SAME_VALUE);
 MEMBERS_OF_engine_limit(SAME_VALUE);
-#endif
+MEMBERS_OF_device_change_kind(SAME_VALUE);
+MEMBERS_OF_start_verdict(SAME_VALUE);
+
+/* Later versions add kinds at the end, so the number of kinds may differ. */
+#define SAME_KIND(name)                                                               \
+	static_assert((int)(name) == (int)(RELEASED_##name) || (name) == SAVED_KINDS, \
+		      #name " has changed: translate it");
+MEMBERS_OF_saved_kind(SAME_KIND);
 
 #define COPY_MEMBER(name)                                                                          \
 	static_assert(sizeof(to->name) == sizeof(from->name), #name " has changed: translate it"); \
@@ -92,68 +77,45 @@ MEMBERS_OF_engine_limit(SAME_VALUE);
 #define OLD(type, from) old_##type(&(struct released_##type){0}, from)
 #define NEW(type, from) new_##type(&(struct type){0}, from)
 
+TO_OLD(disk_list);
 TO_OLD(disk_result);
+TO_OLD(disk_set);
 TO_OLD(engine_settings);
+TO_OLD(hang_survey);
+TO_OLD(legs_entry);
+TO_OLD(legs_sight);
+TO_OLD(proposal);
+TO_OLD(repair_result);
+TO_OLD(saved);
 TO_OLD(ulog_request);
 TO_OLD(view);
+TO_OLD(vote);
+
+TO_NEW(comparison);
 TO_NEW(disk_job);
+TO_NEW(engine_command);
 TO_NEW(engine_counter);
+TO_NEW(engine_fencing);
 TO_NEW(engine_instance_status);
+TO_NEW(engine_leg_status);
 TO_NEW(engine_log_status);
 TO_NEW(engine_marks);
 TO_NEW(engine_recovering);
-TO_NEW(engine_status);
-TO_NEW(ulog_reply);
-#if KNOWS_LEGS
-TO_OLD(comparison);
-TO_OLD(legs_sight);
-TO_NEW(comparison);
-TO_NEW(engine_leg_status);
-TO_NEW(legs_layout);
-#endif
-
-#if KNOWS_DISKS
-TO_OLD(disk_list);
-TO_OLD(disk_set);
 TO_NEW(engine_start);
-MEMBERS_OF_start_verdict(SAME_VALUE);
-SAME_SIZE(disk_set_id);
-#endif
-
-#if KNOWS_PROPOSALS
-TO_OLD(legs_entry);
-TO_OLD(proposal);
-TO_OLD(vote);
+TO_NEW(engine_status);
+TO_NEW(legs_layout);
+TO_NEW(legs_orders);
 TO_NEW(proposal);
 TO_NEW(proposal_status);
-#endif
+TO_NEW(repair_task);
+TO_NEW(saved);
+TO_NEW(ulog_reply);
 
-#if KNOWS_FENCINGS
-TO_OLD(hang_survey);
+SAME_SIZE(disk_set_id);
 SAME_SIZE(hang_mirror);
 SAME_SIZE(hang_queue);
 SAME_SIZE(hang_use);
 SAME_SIZE(label_generations);
-#endif
-
-#if HAS_MERGED_PORTS
-TO_OLD(saved);
-TO_NEW(saved);
-MEMBERS_OF_device_change_kind(SAME_VALUE);
-/* Later versions add kinds at the end, so the number of kinds may differ. */
-#define SAME_KIND(name)                                                               \
-	static_assert((int)(name) == (int)(RELEASED_##name) || (name) == SAVED_KINDS, \
-		      #name " has changed: translate it");
-MEMBERS_OF_saved_kind(SAME_KIND);
-#endif
-
-#if KNOWS_REPAIRS
-TO_OLD(repair_result);
-TO_NEW(engine_command);
-TO_NEW(engine_fencing);
-TO_NEW(legs_orders);
-TO_NEW(repair_task);
-#endif
 
 /* --- ports: from the released daemon into today's world --- */
 
@@ -168,7 +130,6 @@ static const struct engine_ports *ports_of(const void *context)
 
 static void port_reply(void *context, const struct released_ulog_reply *reply)
 {
-	mixed_reply(context, reply);
 	ports_of(context)->reply(context, NEW(ulog_reply, reply));
 }
 
@@ -182,14 +143,6 @@ static void port_report(void *context, enum released_report_level level, const c
 	ports_of(context)->report(context, (enum report_level)level, text);
 }
 
-#if KNOWS_LEGS && !KNOWS_FENCINGS
-static void port_flush_legs(void *context, const char *uuid)
-{
-	ports_of(context)->flush_legs(context, uuid, 0);
-}
-#endif
-
-#if KNOWS_REPAIRS
 static void port_repair_region(void *context, const char *uuid,
 			       const struct released_repair_task *task)
 {
@@ -208,16 +161,7 @@ static void port_look_at_legs(void *context, const char *uuid, uint32_t configur
 	ports_of(context)->look_at_legs(context, uuid, configured_id, NEW(legs_layout, layout),
 					*NEW(legs_orders, &orders));
 }
-#elif KNOWS_LEGS
-static void port_look_at_legs(void *context, const char *uuid, uint32_t configured_id,
-			      const struct released_legs_layout *layout, uint16_t offline)
-{
-	ports_of(context)->look_at_legs(context, uuid, configured_id, NEW(legs_layout, layout),
-					(struct legs_orders){.offline = offline});
-}
-#endif
 
-#if KNOWS_LEGS
 static void port_change_legs(void *context, const char *uuid, uint32_t configured_id,
 			     const struct released_legs_layout *layout)
 {
@@ -229,37 +173,19 @@ static void port_use_legs(void *context, const char *uuid, uint32_t configured_i
 {
 	ports_of(context)->use_legs(context, uuid, configured_id, NEW(legs_layout, layout));
 }
-#endif
 
-#if KNOWS_FENCINGS && !HAS_MERGED_PORTS
-static bool port_guard_reconnect(void *context, const char *uuid,
-				 enum released_reconnect_guard guard)
-{
-	return ports_of(context)->guard_reconnect(context, uuid, guard != 0 /* GUARD_NONE */);
-}
-#elif KNOWS_DISKS
-static bool port_guard_reconnect(void *context, const char *uuid, bool open)
-{
-	return ports_of(context)->guard_reconnect(context, uuid, open);
-}
-#endif
-
-#if KNOWS_PROPOSALS
 static void port_prepare(void *context, const char *uuid, uint64_t serial,
 			 const struct released_proposal *proposal)
 {
 	ports_of(context)->prepare(context, uuid, serial, NEW(proposal, proposal));
 }
-#endif
 
-#define CHANGE(...) \
-	ports_of(context)->change_device(context, uuid, (struct device_change){__VA_ARGS__})
-
-#if HAS_MERGED_PORTS
 static void port_change_device(void *context, const char *uuid,
 			       struct released_device_change change)
 {
-	CHANGE((enum device_change_kind)change.kind, change.devices_id);
+	ports_of(context)->change_device(
+		context, uuid,
+		(struct device_change){(enum device_change_kind)change.kind, change.devices_id});
 }
 
 static void port_save(void *context, const struct released_saved *saved)
@@ -267,257 +193,15 @@ static void port_save(void *context, const struct released_saved *saved)
 	ports_of(context)->save(context, NEW(saved, saved));
 }
 
-static bool recall(struct released *released, const struct saved *saved)
-{
-	/* A kind that was added later is in a file that the release does not look for. */
-	return (int)saved->kind >= RELEASED_SAVED_KINDS ||
-	       released_engine_recall(released->engine, OLD(saved, saved));
-}
-#else
-/* --- releases before 1.0 have a port for each change of a device --- */
-
-static void port_cycle_device(void *context, const char *uuid)
-{
-	CHANGE(.kind = DEVICE_SUSPEND_RESUME);
-}
-
-#if KNOWS_LEGS
-static void port_renew_device(void *context, const char *uuid)
-{
-	CHANGE(.kind = DEVICE_RELOAD);
-}
-
-static void port_suspend_device(void *context, const char *uuid, uint32_t devices_id,
-				bool suspended)
-{
-	CHANGE(suspended ? DEVICE_SUSPEND : DEVICE_RESUME, devices_id);
-}
-#endif
-
-/* --- they also have a port and a call for each kind of saved state --- */
-
-#define SAVE(...) ports_of(context)->save(context, &(struct saved){__VA_ARGS__})
-
-static void port_remember(void *context, const char *uuid, const uint32_t *nodes, size_t count)
-{
-	SAVE(SAVED_ATTACHED, uuid, .numbers = nodes, .count = count);
-}
-
-static void port_remember_one_leg(void *context, const char *uuid, uint64_t luid,
-				  const uint32_t *regions, size_t count)
-{
-	SAVE(SAVED_ONE_LEG, uuid, .value = count ? luid : 0, .numbers = regions, .count = count);
-}
-
-static void port_met(void *context, const uint32_t *nodes, size_t count)
-{
-	SAVE(SAVED_KNOWN_NODES, .numbers = nodes, .count = count);
-}
-
-#if KNOWS_LEGS
-static void port_remember_table(void *context, const char *uuid, uint64_t luid)
-{
-	SAVE(SAVED_LIVE, uuid, .value = luid);
-}
-
-static void port_remember_suspended(void *context, const char *uuid, uint32_t devices_id)
-{
-	SAVE(SAVED_SUSPENDED, uuid, .numbers = &devices_id, .count = devices_id != 0);
-}
-
-static void port_keep_devices(void *context, const char *uuid, uint32_t id, uint64_t changeovers)
-{
-	uint8_t bytes[SAVED_DEVICES_BYTES];
-
-	saved_devices_encode((struct saved_devices){id, changeovers}, bytes);
-	SAVE(SAVED_DEVICES, uuid, .bytes = bytes, .size = sizeof(bytes));
-}
-
-static void port_keep_legs(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	SAVE(SAVED_LEGS, uuid, .bytes = bytes, .size = size);
-}
-
-static void port_keep_comparison(void *context, const char *uuid,
-				 const struct released_comparison *comparison)
-{
-	struct bytes_buffer buffer = {0};
-
-	comparison_encode(NEW(comparison, comparison), &buffer);
-	SAVE(SAVED_COMPARISON, uuid, .bytes = buffer.data, .size = buffer.size);
-	bytes_free(&buffer);
-}
-
-static void recall_legs(struct released_engine *engine, const struct saved *saved)
-{
-	struct saved_devices used;
-	struct comparison comparison;
-	struct bytes_reader reader;
-
-	if (saved->kind == SAVED_LIVE)
-		released_engine_recall_table(engine, saved->uuid, saved->value);
-	if (saved->kind == SAVED_SUSPENDED)
-		released_engine_recall_suspended(engine, saved->uuid, saved->numbers[0]);
-#if KNOWS_PROPOSALS
-	if (saved->kind == SAVED_SUSPENDED && saved->count > 1)
-		released_engine_recall_wrong_disks(engine, saved->uuid);
-#endif
-	if (saved->kind == SAVED_DEVICES && saved_devices_decode(saved, &used))
-		released_engine_recall_devices(engine, saved->uuid, used.devices_id,
-					       used.changeovers);
-	if (saved->kind == SAVED_LEGS)
-		released_engine_recall_legs(engine, saved->uuid, saved->bytes, saved->size);
-	if (saved->kind != SAVED_COMPARISON)
-		return;
-	bytes_reader_init(&reader, saved->bytes, saved->size);
-	comparison_decode(&reader, &comparison);
-	released_engine_recall_comparison(engine, saved->uuid, OLD(comparison, &comparison));
-}
-#endif
-
-#if KNOWS_DISKS
-TO_NEW(disk_set);
-
-static void port_keep_disk_set(void *context, const char *uuid, const struct released_disk_set *set)
-{
-	struct bytes_buffer buffer = {0};
-
-	disk_set_save(NEW(disk_set, set), 0, &buffer);
-	SAVE(SAVED_DISK_SET, uuid, .bytes = buffer.data, .size = buffer.size);
-	bytes_free(&buffer);
-}
-
-static void port_keep_witness(void *context, const void *bytes, size_t size)
-{
-	SAVE(SAVED_WITNESS, .bytes = bytes, .size = size);
-}
-
-static void port_forget_interrupted(void *context, const char *uuid)
-{
-	SAVE(SAVED_INTERRUPTED, .uuid = uuid);
-}
-
-static void recall_disks(struct released_engine *engine, const struct saved *saved)
-{
-	struct disk_set set;
-	uint32_t node;
-
-	if (saved->kind == SAVED_WITNESS)
-		released_engine_recall_witness(engine, saved->bytes, saved->size);
-	if (saved->kind == SAVED_INTERRUPTED)
-		released_engine_recall_interrupted(engine, saved->uuid);
-	if (saved->kind != SAVED_DISK_SET || !disk_set_load(saved->bytes, saved->size, &set, &node))
-		return;
-	released_engine_recall_disk_set(engine, saved->uuid, OLD(disk_set, &set));
-	disk_set_free(&set);
-}
-#endif
-
-#if KNOWS_PROPOSALS
-static void port_remember_wrong_disks(void *context, const char *uuid, uint32_t devices_id)
-{
-	SAVE(SAVED_SUSPENDED, uuid, .numbers = (uint32_t[]){devices_id, 1}, .count = 2);
-}
-#endif
-
-#if KNOWS_FENCINGS
-TO_OLD(fencings);
-TO_OLD(nodelist);
-TO_NEW(fencings);
-
-static void port_remember_unattended(void *context, const char *uuid, const uint32_t *nodes,
-				     size_t count)
-{
-	SAVE(SAVED_UNATTENDED, uuid, .numbers = nodes, .count = count);
-}
-
-static void port_remember_error(void *context, const char *uuid, bool had_error)
-{
-	SAVE(SAVED_ERROR, uuid, .numbers = &(uint32_t){1}, .count = had_error);
-}
-
-static void port_keep_generations(void *context, const char *uuid, const void *bytes, size_t size)
-{
-	SAVE(SAVED_GENERATIONS, uuid, .bytes = bytes, .size = size);
-}
-
-static void port_keep_fencings(void *context, const struct released_fencings *fencings)
-{
-	uint32_t numbers[FENCINGS_NUMBERS_MAX];
-	size_t count = fencings_encode(NEW(fencings, fencings), numbers);
-
-	SAVE(SAVED_FENCINGS, .numbers = numbers, .count = count);
-}
-
-static void port_keep_heard(void *context, const struct released_nodelist *nodes, uint64_t ring)
-{
-	SAVE(SAVED_HEARD, .value = ring, .numbers = nodes->nodes, .count = nodes->count);
-}
-
-static void port_keep_serving_ring(void *context, uint64_t ring)
-{
-	SAVE(SAVED_SERVING_RING, .value = ring);
-}
-
-static void port_keep_up_to_date_ring(void *context, uint64_t ring)
-{
-	SAVE(SAVED_UP_TO_DATE_RING, .value = ring);
-}
-
-static void recall_fencings(struct released *released, const struct saved *saved)
-{
-	struct released_engine *engine = released->engine;
-	struct nodelist heard = {0};
-
-	if (saved->kind == SAVED_UNATTENDED)
-		released_engine_recall_unattended(engine, saved->uuid, saved->numbers,
-						  saved->count);
-	if (saved->kind == SAVED_ERROR)
-		released_engine_recall_error(engine, saved->uuid);
-	if (saved->kind == SAVED_GENERATIONS)
-		released_engine_recall_generations(engine, saved->uuid, saved->bytes, saved->size);
-	if (saved->kind == SAVED_UP_TO_DATE_RING)
-		released_engine_recall_up_to_date_ring(engine, saved->value);
-	if (saved->kind == SAVED_FENCINGS)
-		released->fencings = fencings_decode(saved->numbers, saved->count);
-	if (saved->kind == SAVED_FENCINGS || saved->kind == SAVED_SERVING_RING)
-		released_engine_recall_fencings(engine, OLD(fencings, &released->fencings),
-						saved->value);
-	if (saved->kind != SAVED_HEARD)
-		return;
-	for (size_t i = 0; i < saved->count; i++)
-		nodelist_add(&heard, saved->numbers[i]);
-	released_engine_recall_heard(engine, OLD(nodelist, &heard), saved->value);
-}
-#endif
-
-static bool recall(struct released *released, const struct saved *saved)
-{
-	if (saved->kind == SAVED_ATTACHED)
-		released_engine_recall(released->engine, saved->uuid, saved->numbers, saved->count);
-	if (saved->kind == SAVED_ONE_LEG)
-		released_engine_recall_one_leg(released->engine, saved->uuid, saved->value,
-					       saved->numbers, saved->count);
-	if (saved->kind == SAVED_KNOWN_NODES)
-		released_engine_recall_met(released->engine, saved->numbers, saved->count);
-#if KNOWS_LEGS
-	recall_legs(released->engine, saved);
-#endif
-#if KNOWS_DISKS
-	recall_disks(released->engine, saved);
-#endif
-#if KNOWS_FENCINGS
-	recall_fencings(released, saved);
-#endif
-	return true;
-}
-#endif
-
 WRAP(bool, engine_recall, struct engine *engine, const struct saved *saved)
 {
 	struct released *released = released_of(engine);
 
-	return released ? recall(released, saved) : __real_engine_recall(engine, saved);
+	if (!released)
+		return __real_engine_recall(engine, saved);
+	/* A kind that was added later is in a file that the release does not look for. */
+	return (int)saved->kind >= RELEASED_SAVED_KINDS ||
+	       released_engine_recall(released->engine, OLD(saved, saved));
 }
 
 /* --- all ports --- */
@@ -526,7 +210,6 @@ WRAP(bool, engine_recall, struct engine *engine, const struct saved *saved)
 #define SHARE_PORT(name) \
 	to.name = _Generic(from->name, __typeof__(to.name) : from->name, default : NULL);
 #define TRANSLATE_PORT(name) to.name = from->name ? port_##name : NULL
-#define MERGED_PORT(name)    to.name = port_##name;
 #define CHECK_PORT(name)     assert(!to.name == !from->name);
 
 static struct released_engine_ports old_ports(const struct engine_ports *from)
@@ -534,32 +217,17 @@ static struct released_engine_ports old_ports(const struct engine_ports *from)
 	struct released_engine_ports to;
 
 	MEMBERS_OF_engine_ports(SHARE_PORT);
-	MERGED_PORTS(MERGED_PORT);
 	TRANSLATE_PORT(reply);
 	TRANSLATE_PORT(disk);
 	TRANSLATE_PORT(report);
-#if KNOWS_LEGS && !KNOWS_FENCINGS
-	TRANSLATE_PORT(flush_legs);
-#endif
-#if KNOWS_LEGS
 	TRANSLATE_PORT(look_at_legs);
 	TRANSLATE_PORT(change_legs);
 	TRANSLATE_PORT(use_legs);
-#endif
-#if KNOWS_DISKS
-	TRANSLATE_PORT(guard_reconnect);
-#endif
-#if KNOWS_PROPOSALS
 	TRANSLATE_PORT(prepare);
-#endif
-#if HAS_MERGED_PORTS
 	TRANSLATE_PORT(change_device);
 	TRANSLATE_PORT(save);
-#endif
-#if KNOWS_REPAIRS
 	TRANSLATE_PORT(repair_region);
 	TRANSLATE_PORT(run_command);
-#endif
 	MEMBERS_OF_engine_ports(CHECK_PORT);
 	return to;
 }
@@ -629,11 +297,9 @@ WRAP(void, engine_free, struct engine *engine)
 /* The same with a constant engine. */
 #define QUERY(result, name, parameters, arguments) \
 	PASS_ON(result, name, const struct engine *engine, parameters, arguments, arguments)
-#define OLD_RESULT(result) ((result) == DEVICE_GONE && !KNOWS_DEVICE_GONE ? -ENOENT : (result))
 /* The answer of a port that has only a result. */
-#define FORWARD_RESULT(name)                                                   \
-	TRANSLATE(void, name, (uint64_t now_ms, const char *uuid, int result), \
-		  (now_ms, uuid, result), (now_ms, uuid, OLD_RESULT(result)))
+#define FORWARD_RESULT(name) \
+	FORWARD(void, name, (uint64_t now_ms, const char *uuid, int result), (now_ms, uuid, result))
 
 FORWARD(void, engine_disconnected, (uint64_t now_ms), (now_ms))
 FORWARD(int, engine_fenced, (uint64_t now_ms, uint32_t node), (now_ms, node))
@@ -649,61 +315,20 @@ TRANSLATE(void, engine_quorum,
 	  (now_ms, quorum, ring, nodes, count),
 	  (now_ms, (enum released_quorum)quorum, ring, nodes, count))
 
-#if HAS_MERGED_PORTS
 TRANSLATE(void, engine_device_changed,
 	  (uint64_t now_ms, const char *uuid, enum device_change_kind kind, int result),
 	  (now_ms, uuid, kind, result),
 	  (now_ms, uuid, (enum released_device_change_kind)kind, result))
-#else
-WRAP(void, engine_device_changed, struct engine *engine, uint64_t now_ms, const char *uuid,
-     enum device_change_kind kind, int result)
-{
-	struct released *released = released_of(engine);
 
-	if (!released)
-		__real_engine_device_changed(engine, now_ms, uuid, kind, result);
-#if KNOWS_LEGS
-	else if (device_change_is_lasting(kind))
-		released_engine_device_suspended(released->engine, now_ms, uuid,
-						 OLD_RESULT(result));
-#endif
-	else
-		released_engine_device_cycled(released->engine, now_ms, uuid, OLD_RESULT(result));
-}
-#endif
-
-WRAP(void, engine_view, struct engine *engine, uint64_t now_ms, const struct view *view)
-{
-	struct released *released = released_of(engine);
-
-	if (!released) {
-		__real_engine_view(engine, now_ms, view);
-		return;
-	}
-	mixed_view(released, view);
-	released_engine_view(released->engine, now_ms, OLD(view, view));
-}
-
-WRAP(void, engine_message, struct engine *engine, uint64_t now_ms, uint32_t node, const void *bytes,
-     size_t size)
-{
-	struct released *released = released_of(engine);
-
-	if (!released) {
-		__real_engine_message(engine, now_ms, node, bytes, size);
-		return;
-	}
-	mixed_before_message(released, node, bytes, size);
-	released_engine_message(released->engine, now_ms, node, bytes, size);
-	mixed_after_message(released, node, bytes, size);
-}
-
-#if KNOWS_LEGS
+TRANSLATE(void, engine_view, (uint64_t now_ms, const struct view *view), (now_ms, view),
+	  (now_ms, OLD(view, view)))
+FORWARD(void, engine_message, (uint64_t now_ms, uint32_t node, const void *bytes, size_t size),
+	(now_ms, node, bytes, size))
 FORWARD_RESULT(engine_errors_read)
 FORWARD_RESULT(engine_live_found)
-TRANSLATE(void, engine_legs_changed,
-	  (uint64_t now_ms, const char *uuid, int result, uint32_t ready_id),
-	  (now_ms, uuid, result, ready_id), (now_ms, uuid, OLD_RESULT(result), ready_id))
+FORWARD(void, engine_legs_changed,
+	(uint64_t now_ms, const char *uuid, int result, uint32_t ready_id),
+	(now_ms, uuid, result, ready_id))
 FORWARD(void, engine_leg_failed, (uint64_t now_ms, const char *uuid), (now_ms, uuid))
 FORWARD(enum engine_offline, engine_set_leg_offline,
 	(uint64_t now_ms, const char *uuid, unsigned int place, bool offline),
@@ -715,9 +340,6 @@ FORWARD(int, engine_watch_region,
 	(now_ms, uuid, region, watch))
 FORWARD(int, engine_end_watch, (uint64_t now_ms, uint64_t watch, uint64_t call),
 	(now_ms, watch, call))
-TRANSLATE(int, engine_compared,
-	  (uint64_t now_ms, const char *uuid, const struct comparison *comparison),
-	  (now_ms, uuid, comparison), (now_ms, uuid, OLD(comparison, comparison)))
 TRANSLATE(void, engine_legs_seen,
 	  (uint64_t now_ms, const char *uuid, int result, const struct legs_sight *sight),
 	  (now_ms, uuid, result, sight), (now_ms, uuid, result, OLD(legs_sight, sight)))
@@ -742,38 +364,25 @@ WRAP(int, engine_resync_regions, struct engine *engine, uint64_t now_ms, const c
 
 QUERY(bool, legs_are_complete, (const char *uuid, uint32_t table_id), (uuid, table_id))
 QUERY(bool, legs_is_missed, (const char *uuid, uint32_t region), (uuid, region))
-#endif
 
-#if KNOWS_DISKS
 TRANSLATE(void, engine_disks_identified,
 	  (uint64_t now_ms, const char *uuid, int result, const struct disk_list *list),
 	  (now_ms, uuid, result, list), (now_ms, uuid, result, OLD(disk_list, list)))
-#endif
 
-/* An earlier daemon tells clogctl only which leg to name first. */
 WRAP(void, engine_start_mirror, struct engine *engine, uint64_t now_ms, const char *uuid,
      uint32_t devices_id, uint16_t absent, bool force, struct engine_start *answer)
 {
+	struct released_engine_start old_answer;
+
 	if (!released_of(engine)) {
 		__real_engine_start_mirror(engine, now_ms, uuid, devices_id, absent, force, answer);
 		return;
 	}
-	*answer = (struct engine_start){.verdict = START_READY};
-#if KNOWS_DISKS
-	struct released_engine_start old_answer;
-
 	released_engine_start_mirror(released_of(engine)->engine, now_ms, uuid, devices_id, absent,
 				     force, &old_answer);
 	new_engine_start(answer, &old_answer);
-	if (RELEASED_NUMBER <= 5)
-		answer->lacks_nodes = strstr(old_answer.reason, "so only node") != NULL;
-#elif KNOWS_LEGS
-	answer->first_leg =
-		released_engine_first_leg(released_of(engine)->engine, uuid, devices_id);
-#endif
 }
 
-#if KNOWS_FENCINGS
 FORWARD(void, engine_arrived, (uint64_t ring, const uint32_t *nodes, size_t count),
 	(ring, nodes, count))
 FORWARD(void, engine_trust_labels, (const char *uuid), (uuid))
@@ -784,41 +393,21 @@ TRANSLATE(void, engine_learn_generations,
 	  (now_ms, uuid, generations), (now_ms, uuid, (const void *)generations))
 TRANSLATE(void, engine_disks_surveyed, (uint64_t now_ms, struct hang_survey *survey),
 	  (now_ms, survey), (now_ms, OLD(hang_survey, survey)))
-#else
-/* An earlier daemon gives up no disk that hangs, as with disk-timeout = off. */
-WRAP(void, engine_disks_surveyed, struct engine *engine, uint64_t now_ms,
-     struct hang_survey *survey)
-{
-	if (!released_of(engine))
-		__real_engine_disks_surveyed(engine, now_ms, survey);
-}
-#endif
 
-#if KNOWS_LEGS && !KNOWS_FENCINGS
-TRANSLATE(void, engine_legs_flushed,
-	  (uint64_t now_ms, const char *uuid, uint64_t serial, int result),
-	  (now_ms, uuid, serial, result), (now_ms, uuid, OLD_RESULT(result)))
-#endif
-
-/* An earlier daemon takes no proposals. */
 WRAP(void, engine_propose, struct engine *engine, uint64_t now_ms, const char *uuid,
      const struct proposal *proposal, struct proposal_status *answer)
 {
+	struct released_proposal_status old_answer;
+
 	if (!released_of(engine)) {
 		__real_engine_propose(engine, now_ms, uuid, proposal, answer);
 		return;
 	}
-	*answer = (struct proposal_status){.state = PROPOSAL_REFUSED};
-#if KNOWS_PROPOSALS
-	struct released_proposal_status old_answer;
-
 	released_engine_propose(released_of(engine)->engine, now_ms, uuid, OLD(proposal, proposal),
 				&old_answer);
 	new_proposal_status(answer, &old_answer);
-#endif
 }
 
-#if KNOWS_PROPOSALS
 TRANSLATE(void, engine_prepared,
 	  (uint64_t now_ms, const char *uuid, uint64_t serial, const struct vote *vote),
 	  (now_ms, uuid, serial, vote), (now_ms, uuid, serial, OLD(vote, vote)))
@@ -840,9 +429,7 @@ WRAP(void, engine_proposal_status, const struct engine *engine, const char *uuid
 	released_engine_proposal_status(released_of(engine)->engine, uuid, serial, &old_status);
 	new_proposal_status(status, &old_status);
 }
-#endif
 
-#if KNOWS_REPAIRS
 FORWARD(void, engine_command_ended,
 	(uint64_t now_ms, uint64_t serial, bool has_succeeded, const char *words),
 	(now_ms, serial, has_succeeded, words))
@@ -852,7 +439,6 @@ TRANSLATE(void, engine_region_repaired,
 	  (uint64_t now_ms, const char *uuid, const struct repair_result *result),
 	  (now_ms, uuid, result), (now_ms, uuid, OLD(repair_result, result)))
 QUERY(bool, engine_should_spread_log, (const char *uuid), (uuid))
-#endif
 
 /* --- what can be seen --- */
 
@@ -879,6 +465,7 @@ QUERY(uint64_t, engine_digest, (uint64_t * position), (position))
 WRAP(void, engine_status, const struct engine *engine, struct engine_status *to)
 {
 	static struct engine_counter counters[LIST_MAX];
+	static struct engine_fencing fencings[LIST_MAX];
 	struct released *released = released_of(engine);
 	struct released_engine_status *from = &(struct released_engine_status){0};
 
@@ -889,11 +476,7 @@ WRAP(void, engine_status, const struct engine *engine, struct engine_status *to)
 	released_engine_status(released->engine, from);
 	new_engine_status(to, from);
 	NEW_LIST(engine_counter, counters, counter_count);
-#if KNOWS_REPAIRS
-	static struct engine_fencing fencings[LIST_MAX];
-
 	NEW_LIST(engine_fencing, fencings, fencing_count);
-#endif
 	to->settings = &released->settings;
 }
 
@@ -910,12 +493,10 @@ static void visit_released(void *context, const struct released_engine_log_statu
 	struct engine_recovering recovering[LIST_MAX];
 	struct engine_counter counters[LIST_MAX];
 	struct engine_marks marked[LIST_MAX];
-#if KNOWS_LEGS
 	struct engine_leg_status legs[LIST_MAX];
 
 	NEW_LIST(engine_leg_status, legs, leg_count);
 	to->comparison = NEW(comparison, from->comparison);
-#endif
 	NEW_LIST(engine_instance_status, instances, instance_count);
 	NEW_LIST(engine_recovering, recovering, recovering_count);
 	NEW_LIST(engine_counter, counters, counter_count);

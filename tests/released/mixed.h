@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The simulator with daemons of two versions in one cluster: each start of a daemon takes today's core or that of one release
+ * The simulator with daemons of two versions in one cluster: each start of a daemon takes today's core or that of the last release
  * (make-core), so nodes are upgraded and downgraded all the time, whatever else happens to them. All checkers stay: replicas
  * of both versions must be equal after each message.
  *
- * bridge.c passes the simulator's calls on to released daemons; mixed.c knows the faults of the releases. Both are compiled
- * once for each release.
+ * bridge.c passes the simulator's calls on to released daemons; mixed.c chooses the versions.
  */
 #ifndef CLOGD_TESTS_RELEASED_MIXED_H
 #define CLOGD_TESTS_RELEASED_MIXED_H
 
 #include "cluster/engine/engine.h"
-#include "cluster/state/nodelist.h"
 #include "door.h"
 
 /* What the linker calls the two ends of a wrapped function. */
@@ -19,8 +17,6 @@
 	result __real_##name(__VA_ARGS__); \
 	result __wrap_##name(__VA_ARGS__); \
 	result __wrap_##name(__VA_ARGS__)
-
-struct daemon;
 
 /* A running daemon of the release. */
 struct released {
@@ -32,10 +28,6 @@ struct released {
 	struct engine *stand_in;
 	struct engine_ports ports; /* their context is the simulator's daemon */
 	struct engine_settings settings;
-	uint64_t lineage; /* in its last HELLO */
-	/* They came from another partition, and have not answered a state exchange since. */
-	struct nodelist merged;
-	struct fencings fencings; /* as recalled: the release takes them together with a ring */
 	struct released *next;
 };
 
@@ -44,10 +36,5 @@ struct released *released_of(const struct engine *engine);
 
 /* A daemon starts: whether it is to be a released one. */
 bool mixed_starts_released(const struct engine_settings *settings);
-/* What happens to a released daemon, for mixed.c to recognize its faults. */
-void mixed_view(struct released *released, const struct view *view);
-void mixed_reply(const struct daemon *daemon, const struct released_ulog_reply *reply);
-void mixed_before_message(struct released *released, uint32_t node, const void *bytes, size_t size);
-void mixed_after_message(struct released *released, uint32_t node, const void *bytes, size_t size);
 
 #endif

@@ -547,15 +547,9 @@ bool settings_begin_on_legs(const struct settings *settings)
 	       !settings->begins_on_one_leg;
 }
 
-bool settings_await_readers(const struct settings *settings)
-{
-	return settings->fencing && !settings->is_mixed;
-}
-
 bool settings_have_full_promise(const struct settings *settings)
 {
-	return settings->has_labels && settings->fencing && !settings->anchor_is_deaf &&
-	       !settings->is_mixed;
+	return settings->has_labels && settings->fencing && !settings->anchor_is_deaf;
 }
 
 bool settings_are_recommended(uint64_t seed)

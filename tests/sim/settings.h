@@ -151,15 +151,10 @@ struct settings {
 
 	bool verifies; /* nodes compare the legs all the time */
 	bool plants;   /* in the end a leg is changed past its mirror, and they must find it */
-	bool tells_comparisons; /* nodes tell each other what a comparison of the legs has found */
-	bool compares_always;   /* the replicas, after each message and not only some */
+	bool compares_always; /* the replicas, after each message and not only some */
 	/* tests/released: called when a lack of progress has been excused. */
 	void (*blame_stall)(struct world *world);
-	bool is_mixed;        /* tests/released: some daemons are older, and keep fewer promises */
-	bool hides_witnesses; /* the same: a new node does not become a witness beside the older daemons */
-	bool misnames_bare_leg; /* the same: older daemons call a leg without a label missing */
-	bool released_daemons;  /* tests/released: some have no standby process */
-	bool replaces_legs;     /* clogd's setting replace-legs */
+	bool replaces_legs; /* clogd's setting replace-legs */
 	uint32_t
 		switched_off_s; /* it is off for daemons that start from then until all is healed; 0: never */
 
@@ -168,7 +163,7 @@ struct settings {
 
 	bool has_labels;        /* all mirrors are labelled ones */
 	enum origin origin;     /* of these */
-	bool begins_on_one_leg; /* with their logs, as an older version creates them */
+	bool begins_on_one_leg; /* with their logs, in the labels that version 0.2 has stored */
 	bool has_thin_disks; /* commands have the disks zero themselves, and give them write maps */
 	uint32_t unzeroed_per_mille; /* of these, that fail to */
 	uint32_t spares;             /* for the legs of each mirror */
@@ -218,8 +213,6 @@ struct settings {
 uint64_t settings_fresh_seed(uint64_t number);
 /* The mirrors are created with their logs on all legs. */
 bool settings_begin_on_legs(const struct settings *settings);
-/* All daemons wait for the fencing of a partitioned node before they change legs. Released ones do not. */
-bool settings_await_readers(const struct settings *settings);
 /* That seed has labels, fencing and slots, and its legs and log devices fail. */
 bool settings_are_recommended(uint64_t seed);
 /* The cluster has all that the promise in docs/reliability.md rests on. */

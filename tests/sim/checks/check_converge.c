@@ -26,7 +26,7 @@ bool check_all_joined(struct world *world)
 /* Each node counts the changes by itself. One that has another epoch never sees the return of a leg end. */
 bool check_all_records_agree(struct world *world)
 {
-	if (!world->settings.replaces_legs || world->settings.is_mixed)
+	if (!world->settings.replaces_legs)
 		return true;
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
 		const struct legs_entry first = store_heard_entry(world->nodes[1], i);

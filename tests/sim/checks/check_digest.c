@@ -27,13 +27,11 @@ void check_position(struct daemon *daemon)
 	}
 	COUNT(world, DIGESTS);
 	if (slot->position != position)
-		check_violated(
-			world, &(struct violation){.kind = VIOLATION_REPLICAS_DIFFER},
-			"after the same message node %u is at position %llu, node %u at %llu",
-			slot->node, (unsigned long long)slot->position, daemon->node->id,
-			(unsigned long long)position);
+		check_fail(world,
+			   "after the same message node %u is at position %llu, node %u at %llu",
+			   slot->node, (unsigned long long)slot->position, daemon->node->id,
+			   (unsigned long long)position);
 	else if (slot->digest != digest)
-		check_violated(world, &(struct violation){.kind = VIOLATION_REPLICAS_DIFFER},
-			       "at position %llu nodes %u and %u have different states",
-			       (unsigned long long)position, slot->node, daemon->node->id);
+		check_fail(world, "at position %llu nodes %u and %u have different states",
+			   (unsigned long long)position, slot->node, daemon->node->id);
 }

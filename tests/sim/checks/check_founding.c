@@ -49,7 +49,7 @@ static bool is_named_on_disks(const struct node *node, const struct node *founde
 		    (!mirror->labels && mirror->log_disk->bad[founder->id]))
 			return false;
 	}
-	return !node->world->settings.is_mixed;
+	return true;
 }
 
 static bool has_met(const struct node *node, uint32_t other)
@@ -151,7 +151,7 @@ void check_founding(struct daemon *daemon)
 			return;
 	}
 	/* Daemons that rely on fencing refuse to start from legs that may be old, so that needs no excuse. */
-	if (!settings_await_readers(&world->settings))
+	if (!world->settings.fencing)
 		for (uint32_t i = 0; i < world->settings.mirror_count; i++)
 			check_legs(daemon->node, world->mirrors[i]);
 	for (uint32_t id = 1; id <= world->settings.node_count; id++) {

@@ -27,7 +27,6 @@ struct region_exposure {
 
 struct mirror_exposure {
 	struct region_exposure regions[REGIONS_MAX];
-	uint32_t excuses; /* that apply to all of it */
 
 	uint32_t know_of_leg; /* absent nodes, which alone know that a leg was given up */
 	uint64_t untold_us;   /* when all of them were last seen to be absent */

@@ -129,10 +129,8 @@ static bool counts_as_complete(const struct mirror_set *set, uint32_t leg)
 
 void check_copy_is_forgotten(const struct mirror_set *set, uint32_t region)
 {
-	check_violated(set->mirror->world,
-		       &(struct violation){.kind = VIOLATION_COPY_FORGOTTEN, .mirror = set->mirror},
-		       "node %u never finishes the resync of region %u",
-		       set->hash.log->kernel->node->id, region);
+	check_fail(set->mirror->world, "node %u never finishes the resync of region %u",
+		   set->hash.log->kernel->node->id, region);
 }
 
 void check_copied(const struct mirror_set *set, uint32_t leg, uint32_t block)

@@ -21,11 +21,9 @@ enum violation_kind {
 	VIOLATION_MARK_NOT_ON_DISK = 1 << 5, /* the log device does */
 	VIOLATION_OLD_FIRST_LEG = 1 << 6,    /* a node would read a leg that was given up */
 	VIOLATION_IO_ERROR = 1 << 7,
-	VIOLATION_REPLICAS_DIFFER = 1 << 8,
-	VIOLATION_NO_PROGRESS = 1 << 9,
+	VIOLATION_NO_PROGRESS = 1 << 8,
 	VIOLATION_OTHER_DISKS =
-		1 << 10, /* all is in sync, but a node has other disks than the mirror */
-	VIOLATION_COPY_FORGOTTEN = 1 << 11, /* by a kernel, which no other daemon can mend */
+		1 << 9, /* all is in sync, but a node has other disks than the mirror */
 };
 
 #define VIOLATIONS_OF_LEGS  (VIOLATION_LEGS_DIFFER | VIOLATION_COMPARISON)
@@ -71,8 +69,7 @@ enum violation_kind {
 	  "Without `clogd-anchor`")                                                                 \
 	X(SAME_UUID, "same-uuid", VIOLATIONS_OF_MARKS | VIOLATIONS_OF_LEGS, "exceptions.md",        \
 	  "A second mirror with the same log UUID")                                                 \
-	/* Only in tests/released: a fault of a released daemon that today's cannot make up for. */ \
-	X(OLD_RELEASE, "old-release", ~VIOLATION_NO_PROGRESS, NULL, NULL)                           \
+	/* Only in tests/released: a stall of released daemons that ends when they are upgraded. */ \
 	X(OLD_RELEASE_WAITS, "old-release-waits", VIOLATION_NO_PROGRESS | VIOLATION_OTHER_DISKS,    \
 	  NULL, NULL)
 

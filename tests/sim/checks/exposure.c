@@ -85,8 +85,7 @@ void exposure_write(const struct mirror_set *set, uint32_t region)
 	const struct node *node = set->kernel->node;
 	struct region_exposure *exposure = &of_mirror(set->mirror)->regions[region];
 
-	exposure->excuses |= of_node(node)->excuses |
-			     (set->excuses & (EXCUSE_BIT(SAME_UUID) | EXCUSE_BIT(OLD_RELEASE)));
+	exposure->excuses |= of_node(node)->excuses | (set->excuses & EXCUSE_BIT(SAME_UUID));
 	if (writes_without_log(set))
 		exposure->excuses |= EXCUSE_BIT(ERRORS_IGNORED);
 	if (set->excuses & EXCUSE_BIT(STANDBY_KILLED))
@@ -114,9 +113,7 @@ void exposure_copied(const struct mirror_set *set, uint32_t source, uint32_t leg
 
 void exposure_copy_is_overtaken(const struct mirror_set *set, uint32_t region)
 {
-	of_mirror(set->mirror)->regions[region].excuses |= set->kernel->node->may_diverge
-								   ? EXCUSE_BIT(UNFENCED_COPY)
-								   : EXCUSE_BIT(OLD_RELEASE);
+	of_mirror(set->mirror)->regions[region].excuses |= EXCUSE_BIT(UNFENCED_COPY);
 }
 
 /* --- tables --- */
@@ -141,17 +138,14 @@ bool exposure_resume_is_unheard(const struct kernel_log *log)
 {
 	const struct world *world = log->kernel->world;
 	struct mirror_set *set = live_table(log->kernel->node, log->mirror->index);
-	uint32_t excuses = 0;
 
-	if (world->settings.anchor_is_deaf && log->kernel->interrupted & 1U << log->mirror->index) {
-		excuses = EXCUSE_BIT(STANDBY_KILLED);
-		world->checks->leg_errors = world->counts.of[COUNT_LEG_ERRORS];
-	} else if (world->settings.released_daemons) {
-		excuses = EXCUSE_BIT(OLD_RELEASE);
-	}
+	if (!world->settings.anchor_is_deaf ||
+	    !(log->kernel->interrupted & 1U << log->mirror->index))
+		return false;
+	world->checks->leg_errors = world->counts.of[COUNT_LEG_ERRORS];
 	if (set && set->log == log)
-		set->excuses |= excuses;
-	return excuses;
+		set->excuses |= EXCUSE_BIT(STANDBY_KILLED);
+	return true;
 }
 
 /* --- nodes --- */
@@ -285,16 +279,6 @@ void exposure_change_is_forgotten(const struct mirror *mirror, uint32_t absent, 
 	of_mirror(mirror)->untold_us = mirror->world->clock.now_us;
 }
 
-void exposure_to_old_release(const struct mirror *mirror)
-{
-	of_mirror(mirror)->excuses |= EXCUSE_BIT(OLD_RELEASE);
-}
-
-void exposure_of_all_to_old_release(struct world *world)
-{
-	world->checks->excuses |= EXCUSE_BIT(OLD_RELEASE);
-}
-
 void exposure_to_stalled_release(struct world *world, bool is_exposed)
 {
 	world->checks->excuses &= ~EXCUSE_BIT(OLD_RELEASE_WAITS);
@@ -369,7 +353,7 @@ static uint32_t of_old_leg(const struct mirror_set *set)
 	if (set->mirror->labels)
 		excuses &= EXCUSE_BIT(PARTITIONED_READER);
 	if ((node->may_diverge || !bus_is_quorate(&node->world->bus, node->id)) &&
-	    !settings_await_readers(&node->world->settings))
+	    !node->world->settings.fencing)
 		excuses |= EXCUSE_BIT(PARTITIONED_READER);
 	return of_mirror(set->mirror)->know_of_leg ? EXCUSE_BIT(FORGOTTEN_LEG) : excuses;
 }
@@ -434,7 +418,7 @@ static uint32_t of_error(const struct violation *violation)
 	return violation->is_first_leg_only ? EXCUSE_BIT(FIRST_LEG_IN_RESYNC) : 0;
 }
 
-static uint32_t of_place(const struct world *world, const struct violation *violation)
+uint32_t exposure_of(struct world *world, const struct violation *violation)
 {
 	const struct mirror_set *set = violation->set;
 
@@ -456,11 +440,4 @@ static uint32_t of_place(const struct world *world, const struct violation *viol
 	default:
 		return 0;
 	}
-}
-
-uint32_t exposure_of(struct world *world, const struct violation *violation)
-{
-	const struct mirror *mirror = violation->set ? violation->set->mirror : violation->mirror;
-
-	return of_place(world, violation) | (mirror ? of_mirror(mirror)->excuses : 0);
 }

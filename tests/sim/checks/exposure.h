@@ -27,7 +27,7 @@ void exposure_expire(struct world *world);
 void exposure_write(const struct mirror_set *set, uint32_t region);
 /* A resync has written the block to `leg`, from `source`. Both are devices. */
 void exposure_copied(const struct mirror_set *set, uint32_t source, uint32_t leg, uint32_t block);
-/* The writes of other nodes may not have waited for a resync. */
+/* The node is partitioned and not fenced, so the writes of other nodes may not have waited for its resync. */
 void exposure_copy_is_overtaken(const struct mirror_set *set, uint32_t region);
 /* If a cache flush has failed in this table, no daemon will learn of it in time. */
 void exposure_flush_is_unnoticed(struct mirror_set *set);
@@ -57,11 +57,7 @@ void exposure_quorum_moved(struct world *world);
 /* A state is founded without `absent` (bits), the only nodes that know that a leg or the log device was given up. */
 void exposure_change_is_forgotten(const struct mirror *mirror, uint32_t absent, bool of_leg);
 
-/* For tests/released: from now on, a failed check of this mirror may be the fault of a released daemon. */
-void exposure_to_old_release(const struct mirror *mirror);
-/* The same for all mirrors, and for the daemons' states. */
-void exposure_of_all_to_old_release(struct world *world);
-/* The same, but only a lack of progress: all checks of the data stay in force. */
+/* For tests/released: a lack of progress may be the fault of a released daemon. All checks of the data stay in force. */
 void exposure_to_stalled_release(struct world *world, bool is_exposed);
 
 #endif

@@ -43,7 +43,6 @@ static void fail_mirror(struct mirror_set *set, uint32_t index, bool is_read)
 	for (uint32_t i = 0; i < set->leg_count; i++)
 		if (!set->error_count[i]) {
 			set->default_mirror = i;
-			set->read_moved_default = is_read;
 			return;
 		}
 }
@@ -208,7 +207,6 @@ struct copy {
 	struct mirror_set *set;
 	struct region *region;
 	uint32_t source; /* index */
-	uint64_t begun_us;
 	uint32_t pieces_left;
 	bool read_failed;
 	bool raced;      /* another node wrote to the region meanwhile */
@@ -259,16 +257,6 @@ static void end_piece(struct copy_piece *piece)
 		end_copy(piece->copy);
 }
 
-/* Whether writes of other nodes may not have waited for it (docs/exceptions.md). */
-static bool is_overtaken(const struct copy *copy)
-{
-	const struct node *node = copy->set->kernel->node;
-
-	if (node->world->settings.is_mixed)
-		return node->world->clock.now_us - copy->begun_us > 3 * US_PER_S;
-	return node->may_diverge;
-}
-
 static void piece_written(void *context, uint32_t leg, int error, uint32_t value)
 {
 	struct copy_piece *piece = context;
@@ -279,7 +267,7 @@ static void piece_written(void *context, uint32_t leg, int error, uint32_t value
 	if (error) {
 		copy->failed |= 1U << index_of_leg(copy->set, leg);
 	} else {
-		if (is_overtaken(copy))
+		if (copy->set->kernel->node->may_diverge)
 			exposure_copy_is_overtaken(copy->set, copy->region->key);
 		exposure_copied(copy->set, copy->set->leg_order[copy->source], leg, piece->block);
 		check_copied(copy->set, leg, piece->block);
@@ -342,7 +330,6 @@ void mirror_set_recover(struct mirror_set *set, struct region *region)
 	*copy = (struct copy){.set = set,
 			      .region = region,
 			      .source = set->default_mirror,
-			      .begun_us = set->kernel->world->clock.now_us,
 			      .pieces_left = BLOCKS_PER_REGION};
 	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++) {
 		struct copy_piece *piece = arena_new(arena, sizeof(*piece));

@@ -34,7 +34,6 @@ struct mirror_set {
 	uint32_t places[SET_LEGS_MAX];    /* of the table's n-th mirror; or LEG_NOTHING */
 	uint32_t leg_order[SET_LEGS_MAX]; /* the disks that it has there */
 	uint32_t default_mirror;          /* index into leg_order */
-	bool read_moved_default;          /* it last changed because of a read error */
 	uint32_t error_count[SET_LEGS_MAX];
 	uint32_t write_errors; /* bits by index: a write, a flush or a copy failed */
 	uint32_t dead_legs;    /* of these: not only a copy */

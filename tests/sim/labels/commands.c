@@ -43,8 +43,6 @@ static void consider_force(const struct process *process, const char *refusal)
 {
 	struct labels *labels = process->mirror->labels;
 	bool blames_bare_leg = strstr(refusal, "a leg has no label") ||
-			       (process->world->settings.misnames_bare_leg &&
-				strstr(refusal, "a leg is missing that may")) ||
 			       (labels->unsaved && strstr(refusal, "lost its files") &&
 				process->world->settings.origin == ORIGIN_ADOPTED);
 
@@ -338,9 +336,7 @@ static bool plan(const struct leg_command *command, struct definition *next)
 	if (command->action == LEG_MOVE_LOG) {
 		if (!san_is_member(&process->mirror->san, command->disk))
 			return false;
-		/* Half of the time the command of an older version, which puts it on that leg. */
-		next->disks[LEGS_LOG_PLACE] =
-			command->new_disk % 2 ? SAN_STAND_IN : (uint8_t)(SAN_LOG + command->disk);
+		next->disks[LEGS_LOG_PLACE] = SAN_STAND_IN;
 	} else if (command->action == LEG_REMOVE) {
 		take_out(next, &entry, (uint8_t)place);
 	} else if (command->action == LEG_REPLACE && !is_complete(present, &entry, command->disk)) {

@@ -107,42 +107,18 @@ bool helper_attach(uint32_t disk)
 		       0;
 }
 
-/* As the last release does if no leg in use has the log: to the first complete one with a label. NULL: nothing is due. */
-static const struct proposal_status *move_log(void)
-{
-	const struct process *process = process_current();
-	const struct legs_entry entry =
-		store_published_entry(process->node, process->mirror->index);
-	struct definition next = *mirror_definition(process->mirror, entry.configured_id);
-	uint8_t *log = &next.disks[LEGS_LOG_PLACE];
-	int place = *log == SAN_STAND_IN ? -1 : definition_place_of(&next, san_host_of(*log));
-
-	if (!entry.epoch || !san_is_member(&process->mirror->san, *log) ||
-	    next.devices_id != process->mirror->definition->devices_id ||
-	    (place >= 0 && legs_uses(&entry.layout, (uint8_t)place)))
-		return NULL;
-	for (uint8_t i = 0; i < entry.layout.complete; i++)
-		if (san_is_member(&process->mirror->san, next.disks[entry.layout.places[i]])) {
-			*log = SAN_LOG + next.disks[entry.layout.places[i]];
-			return redefine_disks_to(process->node, process->mirror, &next);
-		}
-	return NULL;
-}
-
 /* False: it has to be tried again. */
-static bool try_repair(const struct daemon *daemon, bool spreads_log, struct auto_repair *repair)
+static bool try_repair(bool spreads_log, struct auto_repair *repair)
 {
 	const struct process *process = process_current();
-	const struct proposal_status *status = daemon_knows_stand_in(daemon) ? NULL : move_log();
+	const struct proposal_status *status;
 
-	if (!status) {
-		if (legs_child_plan_repair(process->mirror->uuid, spreads_log, repair))
-			return false;
-		if (!repair->kind)
-			return true;
-		process_step();
-		status = redefine_auto_repair(process->node, process->mirror, repair);
-	}
+	if (legs_child_plan_repair(process->mirror->uuid, spreads_log, repair))
+		return false;
+	if (!repair->kind)
+		return true;
+	process_step();
+	status = redefine_auto_repair(process->node, process->mirror, repair);
 	while (status->state == PROPOSAL_VOTING)
 		process_pause_ms(POLL_MS);
 	return status->state == PROPOSAL_ACCEPTED;
@@ -160,10 +136,9 @@ void helper_auto_repair(struct daemon *daemon, const struct legs_sight *sight)
 	if (sight->is_changing || *checked == question)
 		return;
 	*checked = question;
-	if (shape->count - shape->spares <= 2 && !spreads_log &&
-	    (daemon_knows_stand_in(daemon) || sight->table_id == shape->devices_id))
+	if (shape->count - shape->spares <= 2 && !spreads_log)
 		return;
-	while (daemon->engine && *checked == question && !try_repair(daemon, spreads_log, &repair))
+	while (daemon->engine && *checked == question && !try_repair(spreads_log, &repair))
 		process_pause_ms(AGAIN_MS);
 	if (daemon->engine && *checked == question)
 		engine_note_replaced_legs(daemon->engine, mirror->uuid, sight->table_id,

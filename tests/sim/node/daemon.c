@@ -22,11 +22,6 @@ static bool is_over(const struct daemon *daemon)
 	return daemon->engine == NULL;
 }
 
-bool daemon_knows_stand_in(const struct daemon *daemon)
-{
-	return daemon->engine;
-}
-
 uint64_t daemon_now_ms(const struct daemon *daemon)
 {
 	return daemon->clock_offset_ms + node_now_us(daemon->node) / US_PER_MS;
@@ -203,16 +198,16 @@ struct daemon *daemon_start(struct node *node)
 	for (int i = 0; i < SOURCES; i++)
 		daemon->queues[i].last = &daemon->queues[i].first;
 	fill_settings(daemon, &settings);
-	settings.leaves_legs_alone = daemon->leaves_legs_alone = is_switched_off(node->world);
-	if (node->world->settings.replaces_legs)
-		legs_helper_add_ports(&ports);
+	daemon->is_switched_off = is_switched_off(node->world);
+	settings.leaves_legs_alone =
+		daemon->is_switched_off || !node->world->settings.replaces_legs;
+	legs_helper_add_ports(&ports);
 	ports.context = daemon;
 	daemon->engine = engine_new(&settings, &ports, daemon_now_ms(daemon));
 	TRACE(node->world, node->id, "clogd starts");
 	store_recall(daemon);
 	node->daemon = daemon;
-	if (node->world->settings.replaces_legs)
-		legs_helper_find_errors(daemon);
+	legs_helper_find_errors(daemon);
 	bus_join(&node->world->bus, node->id);
 	daemon_settle(daemon);
 	return daemon;

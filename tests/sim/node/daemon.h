@@ -93,10 +93,10 @@ struct daemon {
 	uint64_t clock_offset_ms;
 	uint32_t disk_writes;  /* under way */
 	struct store to_store; /* what it has saved, or has yet to */
-	bool leaves_legs_alone;
-	bool stopping; /* asked to stop: quiescing, and deaf to its kernel */
-	bool overrun;  /* its socket was full: until it has read all, the kernel drops what comes */
-	bool again;    /* then another one starts */
+	bool is_switched_off;  /* it has replace-legs = off, in a run that otherwise has it on */
+	bool stopping;         /* asked to stop: quiescing, and deaf to its kernel */
+	bool overrun; /* its socket was full: until it has read all, the kernel drops what comes */
+	bool again;   /* then another one starts */
 	uint64_t last_entry; /* the newest of the group's entries it was given */
 	uint64_t last_history;
 	bool sees_hangs; /* in its last survey of the disks */
@@ -110,9 +110,8 @@ struct daemon {
 	bool decides;             /* has the state, in a quorate ring */
 	uint32_t decisions;       /* times that it came to decide */
 	uint64_t waits_since_us;  /* for a dead node; 0: it does not */
-	/* Its helper suspends and resumes that mirror; asked for meanwhile, it does so once more. */
+	/* Its helper suspends and resumes that mirror. */
 	bool cycling[MIRRORS_MAX];
-	bool cycle_again[MIRRORS_MAX];
 	bool owes_renewal[MIRRORS_MAX];
 	const struct legs_layout
 		*wanted_legs[MIRRORS_MAX];    /* by its other helper; NULL: as they are */
@@ -143,8 +142,6 @@ void daemon_delay_group(struct daemon *daemon, uint64_t duration_us);
 void daemon_overrun(struct daemon *daemon, uint64_t duration_us);
 /* After each call of its engine: when to come back, and whether a daemon that is asked to stop may. */
 void daemon_settle(struct daemon *daemon);
-/* False: it is of a release that keeps the log of a labelled mirror on one leg. */
-bool daemon_knows_stand_in(const struct daemon *daemon);
 uint64_t daemon_now_ms(const struct daemon *daemon);
 /*
  * What its status says of one log. Of the pointers, only `uuid` and `state` may be used. If there is no daemon, or it does not

@@ -2,7 +2,6 @@
 /* What the engine asks of the world. Nothing here calls back into it. */
 #include <string.h>
 
-#include "cluster/state/wire/wire.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/kernel.h"
 #include "tests/sim/labels/disks.h"
@@ -67,36 +66,10 @@ static void port_reply(void *context, const struct ulog_reply *reply)
 	clock_after(&world->clock, 1, deliver_reply, flight, 0);
 }
 
-static bool decode_hello(const void *bytes, size_t size, struct wire_hello *hello)
-{
-	struct bytes_reader reader;
-	enum wire_kind kind;
-
-	bytes_reader_init(&reader, bytes, size);
-	return wire_open(&reader, &kind) == 0 && kind == WIRE_HELLO &&
-	       wire_hello_decode(&reader, hello) == 0;
-}
-
-static int send_older_hello(const struct daemon *daemon, struct wire_hello *hello)
-{
-	struct bytes_buffer message = {0};
-	int result;
-
-	hello->capabilities &= ~daemon->node->hidden_capabilities;
-	wire_begin(&message, WIRE_HELLO, WIRE_VERSION_MIN);
-	wire_hello_encode(hello, &message);
-	result = bus_send(&daemon->world->bus, daemon->node->id, message.data, message.size);
-	bytes_free(&message);
-	return result;
-}
-
 static int port_send(void *context, const void *bytes, size_t size)
 {
 	struct daemon *daemon = context;
-	struct wire_hello hello;
 
-	if (daemon->node->hidden_capabilities && decode_hello(bytes, size, &hello))
-		return send_older_hello(daemon, &hello);
 	return bus_send(&daemon->world->bus, daemon->node->id, bytes, size);
 }
 

@@ -41,9 +41,7 @@ struct node {
 	uint64_t look_us; /* that its helper needs for a look at the disks, beyond the usual */
 	struct store_file heard_legs
 		[MIRRORS_MAX]; /* what it would have there, had no save failed and nothing been lost */
-	uint32_t
-		hidden_capabilities; /* its daemons do not announce these, as older ones would not */
-	bool must_reboot;            /* no daemon starts until then */
+	bool must_reboot;      /* no daemon starts until then */
 	bool may_diverge; /* it was cut off unfenced: what it writes is its own until it is back */
 };
 

@@ -210,7 +210,7 @@ void store_recall(struct daemon *daemon)
 		struct mirror *mirror = daemon->world->mirrors[i];
 
 		recall_mirror(daemon, i);
-		if (daemon->node->has_unsaved || daemon->leaves_legs_alone)
+		if (daemon->node->has_unsaved || daemon->is_switched_off)
 			mirror->may_trust_only_first_leg = true;
 		if (daemon->node->has_unsaved && mirror->labels)
 			mirror->labels->unsaved |= NODE_BIT(daemon->node->id);

@@ -2,7 +2,6 @@
 /* Stories in which clogd runs the administrator's fence-command and event-command, and nobody else helps. */
 #include <string.h>
 
-#include "cluster/state/wire/wire.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/runs/faults.h"
@@ -242,17 +241,6 @@ static void tell_stopped_node_is_left_alone(struct world *world)
 	run_converge(world);
 }
 
-static void tell_node_is_fenced_beside_older_daemon(struct world *world)
-{
-	world->nodes[2]->hidden_capabilities = wire_capability(OP_COMMAND);
-	start(world, &quick);
-	partition_writer(world, 3);
-	story_run_ms(world, 30000);
-	story_expect(world, !world->nodes[3]->is_on && !waits_for_fencing(world, 1),
-		     "it is fenced");
-	run_converge(world);
-}
-
 /* --- events --- */
 
 static void tell_degraded_is_told_once(struct world *world)
@@ -316,7 +304,6 @@ const struct story command_stories[] = {
 	STORY(one_half_survives, "although both have quorum", 2),
 	STORY(second_half_has_its_turn, "when the first one's is over", 2),
 	STORY(stopped_node_is_left_alone, "even by the other half", 2),
-	STORY(node_is_fenced_beside_older_daemon, "each node acts by itself", 3),
 	STORY(degraded_is_told_once, "for the cluster, and so is its end", 3),
 	STORY(event_outlives_its_node, "and delays no write", 3),
 };

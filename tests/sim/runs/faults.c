@@ -296,7 +296,7 @@ void faults_heal(struct world *world)
 		}
 		if (!node->is_on)
 			node_power_on(node);
-		if (node->daemon && node->daemon->leaves_legs_alone)
+		if (node->daemon && node->daemon->is_switched_off)
 			daemon_kill(node->daemon);
 		node_start_daemon(node);
 	}

@@ -2,7 +2,6 @@
 /* Stories in which clogd cannot know what another node's kernel does, and waits until it does know. */
 #include <string.h>
 
-#include "cluster/state/wire/wire.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/daemon.h"
@@ -743,12 +742,6 @@ static void tell_fenced_node_returns(struct world *world)
 	let_fenced_node_in(world, NULL);
 }
 
-static void tell_fenced_node_returns_in_upgrade(struct world *world)
-{
-	world->nodes[2]->hidden_capabilities = wire_capability(OP_WAS_FENCED);
-	let_fenced_node_in(world, NULL);
-}
-
 static void restart_fenced_daemon(struct world *world)
 {
 	node_kill_daemon(world->nodes[3]);
@@ -847,12 +840,6 @@ static void tell_fenced_node_was_rebooted_unseen(struct world *world)
 	story_expect(world, !world->nodes[3]->must_reboot, "it need not reboot again");
 	story_expect(world, store_fencings(world->nodes[1]).count == 0, "the fencing is forgotten");
 	run_converge(world);
-}
-
-static void tell_fenced_node_was_rebooted_in_upgrade(struct world *world)
-{
-	world->nodes[2]->hidden_capabilities = wire_capability(OP_WAS_FENCED);
-	tell_fenced_node_was_rebooted_unseen(world);
 }
 
 /* Each of two nodes goes on alone after it has fenced the other. Node 2 has had more rings by then. */
@@ -1173,7 +1160,6 @@ const struct story fencing_stories[] = {
 	STORY(all_daemons_end_in_copy, "and for a copy of which no daemon knows"),
 	STORY(all_daemons_end_in_writes, "nodes that all may be copying do not block each other"),
 	STORY(fenced_node_returns, "the old writes of a node that was fenced alive never land"),
-	STORY(fenced_node_returns_in_upgrade, "nor beside an older daemon"),
 	STORY(fenced_node_restarts_daemon, "nor with a daemon that has started since"),
 	STORY(fenced_node_meets_new_daemon,
 	      "nor if it meets a daemon that did not see the fencing"),
@@ -1182,7 +1168,6 @@ const struct story fencing_stories[] = {
 	STORY(fenced_daemon_is_first_back, "also with a new daemon of its own"),
 	STORY(fenced_node_meets_old_state, "but a node that was rebooted has none"),
 	STORY(fenced_node_was_rebooted_unseen, "also if a daemon has missed the reboot"),
-	STORY(fenced_node_was_rebooted_in_upgrade, "and beside an older daemon"),
 	STORY_WITH(fenced_node_has_gone_on, "a node that serves is not stopped by an old reminder",
 		   2, LOG_TYPE_DISK, with_quorum_device),
 	STORY(awaited_daemon_comes, "a node that was not fenced continues as soon as it hears so"),

@@ -129,8 +129,7 @@ bool faults_start_after_reinstall(struct world *world)
 	const struct mirror *refused = NULL;
 
 	/* Without a cause the refusal is a fault. */
-	if (!world->counts.of[COUNT_STORES_LOST] && !world->counts.of[COUNT_STORES_FULL] &&
-	    !world->settings.hides_witnesses)
+	if (!world->counts.of[COUNT_STORES_LOST] && !world->counts.of[COUNT_STORES_FULL])
 		return false;
 	if (force_adopted(world))
 		return true;

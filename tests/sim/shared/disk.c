@@ -295,7 +295,7 @@ static void put_block_late(const struct disk_access *access, uint64_t offset)
 	for (uint32_t region = 0; region < REGIONS_MAX; region++)
 		was_clean[region] = bitmap_says_clean(disk, region);
 	put_block(access, offset);
-	if (disk->world->settings.log_has_room && !disk->world->settings.is_mixed)
+	if (disk->world->settings.log_has_room)
 		return;
 	for (uint32_t region = 0; region < REGIONS_MAX; region++)
 		if (!was_clean[region] && bitmap_says_clean(disk, region))
@@ -414,13 +414,11 @@ static void report(struct disk_access *access)
 	daemon_push_disk_done(access->daemon, &result, access->length);
 }
 
-/* Released daemons take no lock that would show it. */
 bool disk_has_old_writes(const struct disk *disk, const struct daemon *daemon)
 {
 	uint32_t node = daemon->node->id;
 
-	return disk->writes_of[node] && disk->writers[node] != daemon &&
-	       !disk->world->settings.released_daemons;
+	return disk->writes_of[node] && disk->writers[node] != daemon;
 }
 
 /* As daemons/clogd/logio/blockio_open.c does. */

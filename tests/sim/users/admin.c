@@ -396,17 +396,13 @@ static int cycle_if_idle(const struct command *command)
 	return error;
 }
 
-/* A released engine may ask again meanwhile: its daemon then repeats the change, and passes on the last result. A dead daemon's goes to its end. */
+/* The helper of a dead daemon goes on to its end. */
 static void run_cycle_for_daemon(void *context)
 {
 	struct command *command = context;
 	struct daemon *daemon = command->daemon;
-	int result;
+	int result = cycle_if_idle(command);
 
-	do {
-		daemon->cycle_again[command->index] = false;
-		result = cycle_if_idle(command);
-	} while (daemon->engine && daemon->cycle_again[command->index]);
 	if (daemon->engine)
 		daemon_push_device_changed(daemon, command->mirror->uuid,
 					   daemon->owes_renewal[command->index]
@@ -429,10 +425,11 @@ void admin_cycle_for_daemon(struct daemon *daemon, const char *uuid, bool renew)
 		check_fail(daemon->world, "change_device of an unknown device %s", uuid);
 		return;
 	}
-	daemon->cycle_again[index] = daemon->cycling[index];
-	daemon->owes_renewal[index] |= renew;
-	if (daemon->cycling[index])
+	if (daemon->cycling[index]) {
+		check_fail(daemon->world, "change_device of %s while another is under way", uuid);
 		return;
+	}
+	daemon->owes_renewal[index] = renew;
 	daemon->cycling[index] = true;
 	admin_start(daemon->node, index, false, run_cycle_for_daemon);
 }

@@ -154,7 +154,7 @@ static void expose_unheard(const struct mirror *mirror)
 			continue;
 		if (world->clock.now_us - device->resumed_us < UNHEARD_US)
 			device->live->excuses |= EXCUSE_BIT(OUTDATED_TABLE);
-		if (!bus_is_quorate(&world->bus, id) && !settings_await_readers(&world->settings))
+		if (!bus_is_quorate(&world->bus, id) && !world->settings.fencing)
 			device->live->excuses |= EXCUSE_BIT(PARTITIONED_READER);
 	}
 }

@@ -316,8 +316,6 @@ static void run_look(void *context)
 		sight.is_changing = true;
 	if (!daemon->engine)
 		return;
-	if (definition_has_log_on_legs(definition) && !daemon_knows_stand_in(daemon))
-		sight.failing |= LEGS_LOG_BIT;
 	if (sight.failing)
 		COUNT(daemon->world, PROBES_FAILED);
 	if (!store_retry(daemon))
@@ -343,6 +341,21 @@ static void port_look(void *context, const char *uuid, uint32_t configured_id,
 
 /* --- identify --- */
 
+static void describe_live(const struct mirror_set *live, struct disk_list *list)
+{
+	struct mirror_shape shape =
+		san_shape(&live->mirror->san, live->definition, live->region_count);
+	struct san_devices devices = live->devices;
+
+	/* The agent's tables share one definition, but have their own numbers and last legs: legs_device(). */
+	if (!live->mirror->world->settings.replaces_legs) {
+		shape.devices_id = live->devices_id;
+		devices.numbers[live->leg_count - 1] =
+			mirror_set_leg(live, live->leg_count - 1).number;
+	}
+	san_describe(&live->mirror->san, live->kernel->node->id, &devices, &shape, list);
+}
+
 static void run_identify(void *context)
 {
 	const struct command *command = context;
@@ -358,12 +371,7 @@ static void run_identify(void *context)
 	    device->live->devices_id != command->daemon->identified_ids[command->index]) {
 		result = -ENODATA;
 	} else if (device && device->live) {
-		const struct mirror_shape shape =
-			san_shape(&command->mirror->san, device->live->definition,
-				  device->live->region_count);
-
-		san_describe(&command->mirror->san, command->node->id, &device->live->devices,
-			     &shape, &list);
+		describe_live(device->live, &list);
 		result = 0;
 	}
 	daemon_push_disks_identified(command->daemon, command->mirror->uuid, result, &list);
@@ -424,8 +432,6 @@ static void count_event(void *context, uint64_t argument)
 void legs_helper_tell_error(struct kernel *kernel, uint32_t mirror)
 {
 	clock_after(&kernel->world->clock, EVENT_US, count_event, kernel, 0);
-	if (!kernel->world->settings.replaces_legs)
-		return;
 	clock_after(&kernel->world->clock, random_delay(&kernel->world->random_io, US_PER_MS), tell,
 		    kernel, mirror);
 }

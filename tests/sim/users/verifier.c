@@ -76,18 +76,6 @@ static void find(const struct reading *reading)
 			       reading->node->id, mirror->uuid, reading->region);
 }
 
-/* As if all regions had been read. */
-static void tell_comparison(const struct reading *reading)
-{
-	struct daemon *daemon = reading->daemon;
-	const struct comparison comparison = {.said_s = 1 + reading->node->world->clock.now_us /
-								    US_PER_S,
-					      .regions = reading->device->mirror->region_count};
-
-	(void)engine_compared(daemon->engine, daemon_now_ms(daemon), reading->device->mirror->uuid,
-			      &comparison);
-}
-
 /* The legs were seen to differ. The daemon says whether a write may be the reason. */
 static void ask_for_verdict(const struct reading *reading)
 {
@@ -117,8 +105,6 @@ static void verify(struct reading *reading)
 	if (!begin_watch(reading))
 		return;
 	COUNT(world, VERIFIED);
-	if (world->settings.tells_comparisons)
-		tell_comparison(reading);
 	if (differs(reading) && is_the_same(reading))
 		ask_for_verdict(reading);
 }
