@@ -77,6 +77,7 @@ MEMBERS_OF_saved_kind(SAME_KIND);
 #define OLD(type, from) old_##type(&(struct released_##type){0}, from)
 #define NEW(type, from) new_##type(&(struct type){0}, from)
 
+TO_OLD(comparison);
 TO_OLD(disk_list);
 TO_OLD(disk_result);
 TO_OLD(disk_set);
@@ -340,6 +341,9 @@ FORWARD(int, engine_watch_region,
 	(now_ms, uuid, region, watch))
 FORWARD(int, engine_end_watch, (uint64_t now_ms, uint64_t watch, uint64_t call),
 	(now_ms, watch, call))
+TRANSLATE(int, engine_compared,
+	  (uint64_t now_ms, const char *uuid, const struct comparison *comparison),
+	  (now_ms, uuid, comparison), (now_ms, uuid, OLD(comparison, comparison)))
 TRANSLATE(void, engine_legs_seen,
 	  (uint64_t now_ms, const char *uuid, int result, const struct legs_sight *sight),
 	  (now_ms, uuid, result, sight), (now_ms, uuid, result, OLD(legs_sight, sight)))
