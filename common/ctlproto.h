@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What clogctl and clogd say to each other, in packets on the control socket. Versions before 0.3.0 have only
- * a service of libqb's IPC, with the same requests and replies.
+ * What clogctl and clogd say to each other, in packets on the control socket.
  *
  * One request, one reply. A reply that does not fit a message comes in pieces:
  * the client asks for each next one, so a slow client holds up nobody.
@@ -16,8 +15,7 @@
 #include "common/bytes.h"
 
 #define CTL_SOCKET      "/run/clogd.sock" /* SOCK_SEQPACKET; only root can make a name there */
-#define CTL_SERVICE     "clogd"           /* libqb's: an abstract name, which any user can take */
-#define CTL_MESSAGE_MAX (64U * 1024)      /* bytes, libqb's header included */
+#define CTL_MESSAGE_MAX (64U * 1024)      /* bytes */
 #define CTL_CHUNK_MAX   (60U * 1024)      /* text in one reply */
 #define CTL_LINE_SIZE   256               /* with NUL */
 

@@ -3,8 +3,6 @@
 #include "tests/unit/unit.h"
 
 #include <errno.h>
-#include <qb/qbipcs.h>
-#include <qb/qbloop.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,84 +18,49 @@
 #define LONG_MS    30000 /* for what comes before the timeout, however busy the machine is */
 #define LATE_MS    2000  /* on a busy machine */
 
-static char service[64];
-static qb_loop_t *loop;
+static struct sockaddr_un address = {.sun_family = AF_UNIX};
 
 /* --- servers, each in a process of its own --- */
 
-static int32_t add_job(enum qb_loop_priority priority, void *data, qb_loop_job_dispatch_fn run)
+static void say_nothing(int client)
 {
-	return qb_loop_job_add(loop, priority, data, run);
+	(void)client;
 }
 
-static int32_t add_descriptor(enum qb_loop_priority priority, int32_t descriptor, int32_t events,
-			      void *data, qb_ipcs_dispatch_fn_t run)
+static void die(int client)
 {
-	return qb_loop_poll_add(loop, priority, descriptor, events, data, run);
+	(void)client;
+	(void)raise(SIGKILL);
 }
 
-static int32_t change_descriptor(enum qb_loop_priority priority, int32_t descriptor, int32_t events,
-				 void *data, qb_ipcs_dispatch_fn_t run)
+static void reply_with(int client, bool more)
 {
-	return qb_loop_poll_mod(loop, priority, descriptor, events, data, run);
-}
-
-static int32_t remove_descriptor(int32_t descriptor)
-{
-	return qb_loop_poll_del(loop, descriptor);
-}
-
-static int32_t take_all(qb_ipcs_connection_t *connection, uid_t uid, gid_t gid)
-{
-	(void)connection, (void)uid, (void)gid;
-	return 0;
-}
-
-static int32_t take_none(qb_ipcs_connection_t *connection, uid_t uid, gid_t gid)
-{
-	(void)connection, (void)uid, (void)gid;
-	return -EACCES;
-}
-
-static int32_t take_no_more(qb_ipcs_connection_t *connection, uid_t uid, gid_t gid)
-{
-	(void)connection, (void)uid, (void)gid;
-	return -EAGAIN;
-}
-
-static int32_t say_nothing(qb_ipcs_connection_t *connection, void *data, size_t size)
-{
-	(void)connection, (void)data, (void)size;
-	return 0;
-}
-
-static int32_t die(qb_ipcs_connection_t *connection, void *data, size_t size)
-{
-	(void)connection, (void)data, (void)size;
-	return raise(SIGKILL);
-}
-
-static int32_t say_fine(qb_ipcs_connection_t *connection, void *data, size_t size)
-{
-	struct qb_ipc_response_header header = {.id = 1};
-	struct ctl_reply reply = {.status = CTL_FINE, .text = "fine", .text_size = 4};
+	struct ctl_reply reply = {.status = CTL_FINE, .more = more, .text = "fine", .text_size = 4};
 	struct bytes_buffer buffer = {0};
-	struct iovec parts[2];
 
-	(void)data, (void)size;
 	ctl_reply_encode(&reply, &buffer);
-	header.size = (int32_t)(sizeof(header) + buffer.size);
-	parts[0] = (struct iovec){&header, sizeof(header)};
-	parts[1] = (struct iovec){buffer.data, buffer.size};
-	(void)qb_ipcs_response_sendv(connection, parts, 2);
+	(void)!write(client, buffer.data, buffer.size);
 	bytes_free(&buffer);
-	return 0;
+}
+
+static void say_fine(int client)
+{
+	reply_with(client, false);
+}
+
+static void say_half(int client)
+{
+	reply_with(client, true);
+}
+
+static void say_nonsense(int client)
+{
+	(void)!write(client, "\1\377", 2);
 }
 
 struct behaviour {
-	qb_ipcs_connection_accept_fn accept;
-	qb_ipcs_msg_process_fn process;
-	bool stands_still; /* its loop never runs */
+	uint8_t greeting; /* enum ctl_greeting */
+	void (*answer)(int client);
 };
 
 static void tell(int ready)
@@ -105,42 +68,9 @@ static void tell(int ready)
 	(void)!write(ready, "", 1);
 }
 
-static void serve(const void *context, int ready)
-{
-	const struct behaviour *behaviour = context;
-	struct qb_ipcs_service_handlers handlers = {.connection_accept = behaviour->accept,
-						    .msg_process = behaviour->process};
-	struct qb_ipcs_poll_handlers poll_handlers = {
-		.job_add = add_job,
-		.dispatch_add = add_descriptor,
-		.dispatch_mod = change_descriptor,
-		.dispatch_del = remove_descriptor,
-	};
-	qb_ipcs_service_t *server;
-
-	loop = qb_loop_create();
-	server = qb_ipcs_create(service, 0, QB_IPC_NATIVE, &handlers);
-	qb_ipcs_poll_handlers_set(server, &poll_handlers);
-	if (qb_ipcs_run(server))
-		return;
-	tell(ready);
-	if (behaviour->stands_still)
-		pause();
-	qb_loop_run(loop);
-}
-
-/* libqb's address of a service. */
-static int open_socket(struct sockaddr_un *address)
-{
-	*address = (struct sockaddr_un){.sun_family = AF_UNIX};
-	(void)snprintf(address->sun_path + 1, sizeof(address->sun_path) - 1, "%s", service);
-	return socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-}
-
 static int listen_only(int queue)
 {
-	struct sockaddr_un address;
-	int descriptor = open_socket(&address);
+	int descriptor = socket(AF_UNIX, SOCK_SEQPACKET, 0);
 
 	if (bind(descriptor, (struct sockaddr *)&address, sizeof(address)) ||
 	    listen(descriptor, queue))
@@ -148,44 +78,50 @@ static int listen_only(int queue)
 	return descriptor;
 }
 
-/* The first part of a long answer, and no more. */
-static void say_half(const void *context, int ready)
+static int take_client(int ready)
 {
-	struct qb_ipc_response_header header = {.size = 12000};
 	int descriptor = listen_only(8);
-	int client;
 
-	(void)context;
 	tell(ready);
-	while ((client = accept(descriptor, NULL, NULL)) < 0)
-		usleep(1000);
-	(void)!write(client, &header, sizeof(header));
+	return accept(descriptor, NULL, NULL);
+}
+
+static void serve(const void *context, int ready)
+{
+	const struct behaviour *behaviour = context;
+	int client = take_client(ready);
+	char request[2 * CTL_LINE_SIZE];
+
+	if (write(client, &behaviour->greeting, 1) == 1 &&
+	    read(client, request, sizeof(request)) > 0)
+		behaviour->answer(client);
+	pause();
+}
+
+static void stand_still(const void *context, int ready)
+{
+	(void)context;
+	(void)listen_only(8);
+	tell(ready);
 	pause();
 }
 
 static void hang_up(const void *context, int ready)
 {
-	int descriptor = listen_only(8);
-	int client;
-
 	(void)context;
-	tell(ready);
-	while ((client = accept(descriptor, NULL, NULL)) < 0)
-		usleep(1000);
-	close(client);
+	close(take_client(ready));
 	pause();
 }
 
 /* As a daemon that was stopped long ago, when many have asked since. */
 static void have_full_queue(const void *context, int ready)
 {
-	struct sockaddr_un address;
 	int client;
 
 	(void)context;
 	(void)listen_only(1);
 	do {
-		client = open_socket(&address);
+		client = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0);
 	} while (connect(client, (struct sockaddr *)&address, sizeof(address)) == 0);
 	tell(ready);
 	pause();
@@ -203,7 +139,7 @@ static int ask(unsigned int timeout_ms, struct answer *answer)
 
 	(void)clock_gettime(CLOCK_MONOTONIC, &before);
 	(void)ualarm(alarm_us, alarm_us);
-	error = client_ask_at("/nonexistent", service, timeout_ms, "status", answer);
+	error = client_ask_at(address.sun_path, timeout_ms, "status", answer);
 	(void)ualarm(0, 0);
 	(void)clock_gettime(CLOCK_MONOTONIC, &after);
 	took_ms =
@@ -234,6 +170,7 @@ static int ask_server(void (*run)(const void *context, int ready), const void *c
 	error = ask(timeout_ms, answer);
 	(void)kill(child, SIGKILL);
 	assert_int_equal(waitpid(child, NULL, 0), child);
+	assert_int_equal(unlink(address.sun_path), 0);
 	return error;
 }
 
@@ -260,7 +197,7 @@ static void expect(int error, void (*run)(const void *context, int ready), const
 
 static void an_answer_comes(void **state)
 {
-	static const struct behaviour fine = {take_all, say_fine, false};
+	static const struct behaviour fine = {CTL_MAY_CHANGE, say_fine};
 	struct answer answer;
 
 	(void)state;
@@ -280,19 +217,19 @@ static void there_is_no_daemon(void **state)
 
 static void a_daemon_that_hangs_is_given_up(void **state)
 {
-	static const struct behaviour hangs = {take_all, say_nothing, true};
-	static const struct behaviour never_answers = {take_all, say_nothing, false};
+	static const struct behaviour stops_halfway = {CTL_MAY_CHANGE, say_half};
+	static const struct behaviour never_answers = {CTL_MAY_CHANGE, say_nothing};
 
 	(void)state;
-	expect(-ETIMEDOUT, serve, &hangs);
+	expect(-ETIMEDOUT, stand_still, NULL);
 	expect(-ETIMEDOUT, serve, &never_answers);
-	expect(-ETIMEDOUT, say_half, NULL);
+	expect(-ETIMEDOUT, serve, &stops_halfway);
 	expect(-ETIMEDOUT, have_full_queue, NULL);
 }
 
 static void a_daemon_that_ends_is_noticed_at_once(void **state)
 {
-	static const struct behaviour dies = {take_all, die, false};
+	static const struct behaviour dies = {CTL_MAY_CHANGE, die};
 
 	(void)state;
 	expect(-ECONNRESET, serve, &dies);
@@ -301,12 +238,20 @@ static void a_daemon_that_ends_is_noticed_at_once(void **state)
 
 static void a_refusal_is_told(void **state)
 {
-	static const struct behaviour refuses = {take_none, say_nothing, false};
-	static const struct behaviour is_full = {take_no_more, say_nothing, false};
+	static const struct behaviour refuses = {CTL_REFUSED, say_nothing};
+	static const struct behaviour is_full = {CTL_BUSY, say_nothing};
 
 	(void)state;
 	expect(-EACCES, serve, &refuses);
 	expect(-EBUSY, serve, &is_full);
+}
+
+static void a_malformed_answer_is_an_error(void **state)
+{
+	static const struct behaviour confused = {CTL_MAY_CHANGE, say_nonsense};
+
+	(void)state;
+	expect(-EBADMSG, serve, &confused);
 }
 
 static void on_alarm(int number)
@@ -316,13 +261,14 @@ static void on_alarm(int number)
 
 static void a_signal_ends_the_wait(void **state)
 {
-	static const struct behaviour never_answers = {take_all, say_nothing, false};
+	static const struct behaviour never_answers = {CTL_MAY_CHANGE, say_nothing};
 	struct sigaction action = {.sa_handler = on_alarm};
 
 	(void)state;
 	(void)sigaction(SIGALRM, &action, NULL);
 	alarm_us = TIMEOUT_MS * 1000 / 2;
 	expect(-EINTR, serve, &never_answers);
+	expect(-EINTR, have_full_queue, NULL);
 	alarm_us = 0;
 }
 
@@ -334,9 +280,11 @@ int main(void)
 		cmocka_unit_test(a_daemon_that_hangs_is_given_up),
 		cmocka_unit_test(a_daemon_that_ends_is_noticed_at_once),
 		cmocka_unit_test(a_refusal_is_told),
+		cmocka_unit_test(a_malformed_answer_is_an_error),
 		cmocka_unit_test(a_signal_ends_the_wait),
 	};
 
-	(void)snprintf(service, sizeof(service), "clogd-test-%d", (int)getpid());
+	(void)snprintf(address.sun_path, sizeof(address.sun_path), "/tmp/clogd-test-client-%d",
+		       (int)getpid());
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

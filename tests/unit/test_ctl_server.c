@@ -6,8 +6,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/un.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,10 +17,8 @@
 
 #define TIMEOUT_MS  30000
 #define ANSWER_SIZE (3 * CTL_CHUNK_MAX + 1)
-#define NO_PATH     "/nonexistent/socket"
 
 static char path[64];
-static char service[64];
 static struct ctl_server *server;
 static pid_t child;
 
@@ -36,18 +33,15 @@ static void answer_at_length(void *context, uint64_t call, const char *line)
 
 static _Noreturn void serve(int ready)
 {
-	const struct ctl_server_settings settings = {.loop = qb_loop_create(),
-						     .path = path,
-						     .service = service,
-						     .request = answer_at_length};
+	const struct ctl_server_settings settings = {
+		.loop = qb_loop_create(), .path = path, .request = answer_at_length};
 
 	if (turn_init() == 0 && (server = ctl_server_new(&settings)) && write(ready, "", 1) == 1)
 		qb_loop_run(settings.loop);
 	_exit(1);
 }
 
-/* `taken`: a descriptor that the server is not to inherit, or -1. */
-static void start_server(int taken)
+static void start_server(void)
 {
 	int ready[2];
 	char byte;
@@ -55,10 +49,8 @@ static void start_server(int taken)
 	assert_int_equal(pipe(ready), 0);
 	child = fork();
 	assert_true(child >= 0);
-	if (!child) {
-		close(taken);
+	if (!child)
 		serve(ready[1]);
-	}
 	close(ready[1]);
 	assert_int_equal(read(ready[0], &byte, 1), 1);
 	close(ready[0]);
@@ -73,10 +65,10 @@ static int kill_server(void **state)
 	return 0;
 }
 
-static int ask(const char *at)
+static int ask(void)
 {
 	struct answer answer;
-	int error = client_ask_at(at, service, TIMEOUT_MS, "status", &answer);
+	int error = client_ask_at(path, TIMEOUT_MS, "status", &answer);
 
 	if (error)
 		return error;
@@ -86,37 +78,33 @@ static int ask(const char *at)
 	return 0;
 }
 
-static void both_sockets_give_a_long_answer(void **state)
+static void a_long_answer_comes_whole(void **state)
 {
 	(void)state;
-	start_server(-1);
-	assert_int_equal(ask(path), 0);
-	assert_int_equal(ask(NO_PATH), 0);
+	start_server();
+	assert_int_equal(ask(), 0);
 }
 
 static void the_socket_of_a_killed_daemon_is_replaced(void **state)
 {
-	start_server(-1);
+	start_server();
 	(void)kill_server(state);
-	assert_int_equal(ask(path), -ENOENT);
-	start_server(-1);
-	assert_int_equal(ask(path), 0);
+	assert_int_equal(ask(), -ENOENT);
+	start_server();
+	assert_int_equal(ask(), 0);
 }
 
-static void the_abstract_name_is_taken_when_it_is_free(void **state)
+static void a_socket_that_cannot_be_opened_is_tried_again(void **state)
 {
-	struct sockaddr_un address = {.sun_family = AF_UNIX};
-	int taken = socket(AF_UNIX, SOCK_STREAM, 0);
 	int error = -ENOENT;
 
 	(void)state;
-	memcpy(address.sun_path + 1, service, strlen(service));
-	assert_int_equal(bind(taken, (struct sockaddr *)&address, sizeof(address)), 0);
-	start_server(taken);
-	assert_int_equal(ask(path), 0);
-	assert_int_equal(ask(NO_PATH), -ENOENT);
-	close(taken);
-	for (int i = 0; i < TIMEOUT_MS / 10 && (error = ask(NO_PATH)) == -ENOENT; i++)
+	(void)unlink(path);
+	assert_int_equal(mkdir(path, 0700), 0);
+	start_server();
+	assert_int_equal(ask(), -ENOENT);
+	assert_int_equal(rmdir(path), 0);
+	for (int i = 0; i < TIMEOUT_MS / 10 && (error = ask()) == -ENOENT; i++)
 		usleep(10000);
 	assert_int_equal(error, 0);
 }
@@ -137,14 +125,14 @@ static void only_questions_count_as_reading(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_teardown(both_sockets_give_a_long_answer, kill_server),
+		cmocka_unit_test_teardown(a_long_answer_comes_whole, kill_server),
 		cmocka_unit_test_teardown(the_socket_of_a_killed_daemon_is_replaced, kill_server),
-		cmocka_unit_test_teardown(the_abstract_name_is_taken_when_it_is_free, kill_server),
+		cmocka_unit_test_teardown(a_socket_that_cannot_be_opened_is_tried_again,
+					  kill_server),
 		cmocka_unit_test(only_questions_count_as_reading),
 	};
 	int failed;
 
-	(void)snprintf(service, sizeof(service), "clogd-test-server-%d", (int)getpid());
 	(void)snprintf(path, sizeof(path), "/tmp/clogd-test-server-%d", (int)getpid());
 	failed = cmocka_run_group_tests(tests, NULL, NULL);
 	(void)unlink(path);

@@ -229,7 +229,7 @@ static void probe_disks(struct table_survey *survey)
 static bool ask_status(struct status *status)
 {
 	struct answer answer;
-	int error = client_ask_at(CTL_SOCKET, CTL_SERVICE, TIMEOUT_MS, "status brief", &answer);
+	int error = client_ask_at(CTL_SOCKET, TIMEOUT_MS, "status brief", &answer);
 
 	if (error)
 		return false;

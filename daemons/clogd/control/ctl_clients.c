@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/turn.h"
@@ -20,8 +21,7 @@ static void forget_answer(struct ctl_client *client)
 
 static void let_go(struct ctl_client *client)
 {
-	if (!client->is_leaving)
-		client->transport->hang_up(client);
+	(void)shutdown(client->descriptor, SHUT_RDWR);
 	client->is_leaving = true;
 }
 
@@ -42,7 +42,8 @@ static void send_piece(struct ctl_client *client)
 	client->offset += piece;
 	if (!reply.more)
 		forget_answer(client);
-	if (!client->transport->send(client, &buffer))
+	if (send(client->descriptor, buffer.data, buffer.size, MSG_NOSIGNAL) !=
+	    (ssize_t)buffer.size)
 		let_go(client);
 	bytes_free(&buffer);
 }
@@ -135,10 +136,9 @@ void ctl_clients_remove(struct ctl_clients *clients, struct ctl_client *client)
 	struct ctl_client **link = &clients->first;
 
 	turn_take();
-	while (*link && *link != client)
+	while (*link != client)
 		link = &(*link)->next;
-	if (*link)
-		*link = client->next;
+	*link = client->next;
 	forget_answer(client);
 	turn_give();
 }

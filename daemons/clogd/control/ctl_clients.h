@@ -1,23 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The connections of clogctl, however they came: their requests, and the answers that they fetch piece by piece. */
+/* The connections of clogctl: their requests, and the answers that they fetch piece by piece. */
 #ifndef CLOGD_DAEMONS_CTL_CLIENTS_H
 #define CLOGD_DAEMONS_CTL_CLIENTS_H
 
 #include "common/ctlproto.h"
 
-struct ctl_client;
-
-/* Both are called with the turn (turn.h), by either thread, and must not wait. */
-struct ctl_transport {
-	bool (*send)(struct ctl_client *client, const struct bytes_buffer *reply);
-	/* Has the loop end the connection later. */
-	void (*hang_up)(struct ctl_client *client);
-};
-
-/* Its transport owns it, and sets the first three members. */
+/* The caller of ctl_clients_add() owns it, and sets the first two members. */
 struct ctl_client {
-	const struct ctl_transport *transport;
-	void *connection;
+	int descriptor; /* does not block; shut down when the caller is to end the connection */
 	enum ctl_greeting right;
 
 	struct ctl_client *next;
@@ -39,7 +29,6 @@ struct ctl_clients {
 /* These are for the loop's thread, without the turn. Readers have their own limit, so that they cannot keep root out. */
 bool ctl_clients_have_room(const struct ctl_clients *clients, enum ctl_greeting right);
 void ctl_clients_add(struct ctl_clients *clients, struct ctl_client *client);
-/* Does nothing if it has been removed. */
 void ctl_clients_remove(struct ctl_clients *clients, struct ctl_client *client);
 void ctl_clients_handle(struct ctl_clients *clients, struct ctl_client *client, const void *request,
 			size_t size);

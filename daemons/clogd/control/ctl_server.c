@@ -6,12 +6,10 @@
 #include <string.h>
 
 #include "common/memory.h"
-#include "daemons/clogd/control/ctl_libqb.h"
 #include "daemons/clogd/control/ctl_socket.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/turn.h"
 
-/* A helper that the last daemon was just starting has a copy of its sockets, until it has executed its program. */
 #define RETRY_FIRST_MS 250
 /* Each attempt that fails is logged. */
 #define RETRY_MAX_MS (10ULL * 60 * 1000)
@@ -21,35 +19,25 @@ struct ctl_server {
 	struct ctl_access *access;
 	struct ctl_clients clients;
 	struct ctl_socket socket;
-	bool has_socket, has_service;
+	bool has_socket;
 	uint64_t retry_ms;
 	qb_loop_timer_handle retry;
 };
 
-static void open_missing(void *data)
+static void open_socket(void *data)
 {
 	struct ctl_server *server = data;
 	const struct ctl_server_settings *settings = &server->settings;
-	int socket_error = server->has_socket ? 0 : ctl_socket_open(&server->socket);
-	int service_error = server->has_service ? 0
-						: ctl_libqb_open(settings->service, settings->loop,
-								 server->access, &server->clients);
+	int error = ctl_socket_open(&server->socket);
 
-	server->has_socket = !socket_error;
-	server->has_service = !service_error;
-	if (server->has_socket && server->has_service)
+	server->has_socket = !error;
+	if (!error)
 		return;
 	turn_take();
-	if (socket_error)
-		log_error("cannot listen at %s, and keeps trying: %s", settings->path,
-			  strerror(-socket_error));
-	if (service_error)
-		log_warning("cannot listen at the abstract socket @%s, which only a clogctl before "
-			    "0.3.0 needs: %s",
-			    settings->service, strerror(-service_error));
+	log_error("cannot listen at %s, and keeps trying: %s", settings->path, strerror(-error));
 	turn_give();
 	(void)qb_loop_timer_add(settings->loop, QB_LOOP_LOW, server->retry_ms * QB_TIME_NS_IN_MSEC,
-				server, open_missing, &server->retry);
+				server, open_socket, &server->retry);
 	if (server->retry_ms < RETRY_MAX_MS)
 		server->retry_ms *= 2;
 }
@@ -69,7 +57,7 @@ struct ctl_server *ctl_server_new(const struct ctl_server_settings *settings)
 		.socket = {settings->path, settings->loop, access, &server->clients},
 		.retry_ms = RETRY_FIRST_MS,
 	};
-	open_missing(server);
+	open_socket(server);
 	return server;
 }
 
@@ -77,12 +65,10 @@ void ctl_server_free(struct ctl_server *server)
 {
 	if (!server)
 		return;
-	if (!server->has_socket || !server->has_service)
-		(void)qb_loop_timer_del(server->settings.loop, server->retry);
-	if (server->has_service)
-		ctl_libqb_close();
 	if (server->has_socket)
 		ctl_socket_close(&server->socket);
+	else
+		(void)qb_loop_timer_del(server->settings.loop, server->retry);
 	ctl_access_free(server->access);
 	free(server);
 }

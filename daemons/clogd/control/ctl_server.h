@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where clogctl reaches the daemon: the control socket, and libqb's IPC for older versions.
+ * Where clogctl reaches the daemon: the control socket.
  * Each request line is handed on; its answer may come at once or later, and is
  * then fetched by the client piece by piece.
  */
@@ -16,7 +16,7 @@ struct ctl_server;
 
 struct ctl_server_settings {
 	qb_loop_t *loop;
-	const char *path, *service;     /* CTL_SOCKET and CTL_SERVICE, except in tests */
+	const char *path;               /* CTL_SOCKET, except in tests */
 	const char *group, *read_group; /* as in ctl_access.h */
 	void *context;
 	/* Has the turn (turn.h). Each call is answered once, by ctl_server_answer(), or never when the client goes. */

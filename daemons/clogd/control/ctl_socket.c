@@ -16,37 +16,15 @@
 	(2 * CTL_LINE_SIZE) /* more than any has, so that one that is too long is malformed */
 
 struct connection {
-	struct ctl_client client;
+	struct ctl_client client; /* first */
 	struct ctl_socket *listener;
-	int descriptor;
 };
-
-static bool send_packet(int descriptor, const void *bytes, size_t size)
-{
-	return send(descriptor, bytes, size, MSG_NOSIGNAL) == (ssize_t)size;
-}
-
-static bool send_reply(struct ctl_client *client, const struct bytes_buffer *reply)
-{
-	const struct connection *connection = client->connection;
-
-	return send_packet(connection->descriptor, reply->data, reply->size);
-}
-
-static void hang_up(struct ctl_client *client)
-{
-	const struct connection *connection = client->connection;
-
-	(void)shutdown(connection->descriptor, SHUT_RDWR);
-}
-
-static const struct ctl_transport transport = {.send = send_reply, .hang_up = hang_up};
 
 static void end(struct connection *connection)
 {
 	ctl_clients_remove(connection->listener->clients, &connection->client);
-	(void)qb_loop_poll_del(connection->listener->loop, connection->descriptor);
-	close(connection->descriptor);
+	(void)qb_loop_poll_del(connection->listener->loop, connection->client.descriptor);
+	close(connection->client.descriptor);
 	free(connection);
 }
 
@@ -70,9 +48,8 @@ static bool welcome(struct ctl_socket *listener, int descriptor, enum ctl_greeti
 	struct connection *connection = memory_new(1, sizeof(*connection));
 
 	*connection = (struct connection){
-		.client = {.transport = &transport, .connection = connection, .right = right},
+		.client = {.descriptor = descriptor, .right = right},
 		.listener = listener,
-		.descriptor = descriptor,
 	};
 	if (qb_loop_poll_add(listener->loop, QB_LOOP_MED, descriptor, POLLIN, connection,
 			     on_request)) {
@@ -96,7 +73,7 @@ static int32_t on_connection(int32_t listening, int32_t events, void *data)
 	if (greeting != CTL_REFUSED && !(ctl_clients_have_room(listener->clients, greeting) &&
 					 welcome(listener, descriptor, greeting)))
 		greeting = CTL_BUSY;
-	(void)send_packet(descriptor, &(uint8_t){(uint8_t)greeting}, 1);
+	(void)send(descriptor, &(uint8_t){(uint8_t)greeting}, 1, MSG_NOSIGNAL);
 	if (greeting == CTL_REFUSED || greeting == CTL_BUSY)
 		close(descriptor);
 	return 0;
@@ -132,14 +109,9 @@ int ctl_socket_open(struct ctl_socket *listener)
 
 void ctl_socket_close(struct ctl_socket *listener)
 {
-	struct ctl_client *next;
-
 	(void)unlink(listener->path);
 	(void)qb_loop_poll_del(listener->loop, listener->descriptor);
 	close(listener->descriptor);
-	for (struct ctl_client *client = listener->clients->first; client; client = next) {
-		next = client->next;
-		if (client->transport == &transport)
-			end(client->connection);
-	}
+	while (listener->clients->first)
+		end((struct connection *)listener->clients->first);
 }

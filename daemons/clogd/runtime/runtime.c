@@ -290,7 +290,6 @@ static int open_control(struct runtime *runtime)
 	struct ctl_server_settings settings = {
 		.loop = runtime->loop,
 		.path = CTL_SOCKET,
-		.service = CTL_SERVICE,
 		.group = runtime->options->group,
 		.read_group = runtime->options->read_group,
 		.context = runtime,

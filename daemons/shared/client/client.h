@@ -23,8 +23,8 @@ struct answer {
  * A socket at which neither root nor this user listens counts as no daemon.
  */
 int client_ask(const char *line, struct answer *answer);
-/* The same with another time limit, and for tests, other names than CTL_SOCKET and CTL_SERVICE. */
-int client_ask_at(const char *path, const char *service, unsigned int timeout_ms, const char *line,
+/* The same with another time limit, and for tests, another path than CTL_SOCKET. */
+int client_ask_at(const char *path, unsigned int timeout_ms, const char *line,
 		  struct answer *answer);
 /* One line about an error of these, without a newline. */
 const char *client_error_text(int error);
