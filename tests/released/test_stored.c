@@ -29,7 +29,6 @@
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/files/legs_file.h"
 #include "daemons/shared/files/next_table.h"
-#include "daemons/shared/files/replace_note.h"
 #include "daemons/shared/files/table_cache.h"
 #include "tests/lib/engine_harness.h"
 
@@ -209,21 +208,6 @@ static void the_configured_table_and_its_disks_are_read(void **state)
 		assert_false(disks[i].replaced);
 	}
 	assert_true(table_cache_is_changing(UUID));
-}
-
-static void take_note(void *context, const char *name, const char *uuid)
-{
-	assert_string_equal(name, "m");
-	(void)take(context, &(struct saved){.uuid = uuid, .numbers = &(uint32_t){0}});
-}
-
-static void the_note_of_a_replacement_is_read(void **state)
-{
-	struct seen seen = {0};
-
-	(void)state;
-	replace_note_find(RUN_DIR, &seen, take_note);
-	assert_int_equal(seen.logs, 1);
 }
 
 struct wanted_file {
@@ -749,7 +733,6 @@ int main(void)
 		OF_RELEASE("9bfa518", the_nodes_that_were_met_are_read),
 		OF_RELEASE("9bfa518", a_held_table_and_the_live_one_are_read),
 		OF_RELEASE("9bfa518", the_configured_table_and_its_disks_are_read),
-		OF_RELEASE("9bfa518", the_note_of_a_replacement_is_read),
 		OF_RELEASE("9bfa518", the_records_of_legs_are_read),
 		OF_RELEASE("9bfa518", the_records_of_comparisons_are_read),
 		OF_RELEASE("9bfa518", the_slots_of_a_log_device_are_read),

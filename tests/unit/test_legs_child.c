@@ -19,7 +19,6 @@
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/files/next_table.h"
-#include "daemons/shared/files/replace_note.h"
 #include "daemons/shared/files/table_cache.h"
 #include "daemons/shared/labels/device_find.h"
 #include "daemons/shared/labels/label_member.h"
@@ -334,16 +333,6 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 }
 
 const struct disk_roots DISK_ROOTS;
-
-int replace_note_end(const char *directory, const char *name, struct replace_cluster cluster,
-		     uint32_t *devices_id)
-{
-	(void)directory;
-	(void)name;
-	(void)cluster;
-	(void)devices_id;
-	return -ENOSYS;
-}
 
 /* --- tests --- */
 

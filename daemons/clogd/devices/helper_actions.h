@@ -90,8 +90,6 @@ struct helper_legs {
 #define HELPER_VOTE "prepare"
 /* UUID 0|1, for engine_should_spread_log(). Finds out which change clogd has to propose, and answers with a helper_auto_repair. */
 #define HELPER_AUTO_REPAIR "auto-repair"
-/* NAME CHANGEOVERS:ID. Ends what replace_note.h tells of, and answers with the device-set number as a uint32_t. */
-#define HELPER_END_REPLACEMENT "legs-end"
 /* UUID TASK, with the members of struct repair_task joined by colons. Answers with a repair_result. */
 #define HELPER_REPAIR "legs-repair"
 

@@ -14,7 +14,6 @@
 #include "daemons/clogd/process/workers.h"
 #include "daemons/clogd/store/leg_saves.h"
 #include "daemons/shared/disks/disk_scan.h"
-#include "daemons/shared/files/replace_note.h"
 
 struct leg_tasks {
 	struct workers *workers; /* borrowed; answers come from its dispatch */
@@ -46,8 +45,5 @@ void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const ch
 /* As the port repair_region. One answer comes for each call. */
 void leg_tasks_repair(const struct leg_tasks *tasks, const char *uuid,
 		      const struct repair_task *task);
-/* Resumes a mirror that a killed command has left suspended (replace_note.h), and says so. No answer. */
-void leg_tasks_end_replacement(struct leg_tasks *tasks, const char *name,
-			       struct replace_cluster cluster);
 
 #endif

@@ -17,7 +17,6 @@
 #include "daemons/clogd/runtime/saved_link.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/files/next_table.h"
-#include "daemons/shared/files/replace_note.h"
 
 /* --- ports --- */
 
@@ -222,62 +221,4 @@ void legs_link_init(struct runtime *runtime)
 		.context = runtime,
 		.failed = failed,
 	});
-}
-
-/* --- replacements that a killed command of an earlier release has left unfinished --- */
-
-#define REPLACEMENTS_NS (5ULL * 1000 * 1000 * 1000)
-
-struct wanted {
-	const char *uuid;
-	struct replace_cluster cluster;
-};
-
-static void take_cluster(void *context, const struct engine_log_status *log)
-{
-	struct wanted *wanted = context;
-
-	if (strcmp(log->uuid, wanted->uuid) == 0)
-		wanted->cluster = (struct replace_cluster){log->changeovers, log->devices_id};
-}
-
-struct notes {
-	struct runtime *runtime;
-	size_t count;
-};
-
-static void end_replacement(void *context, const char *name, const char *uuid)
-{
-	struct notes *notes = context;
-	struct runtime *runtime = notes->runtime;
-	struct wanted wanted = {.uuid = uuid};
-
-	notes->count++;
-	engine_status_logs(runtime->engine, &wanted, take_cluster);
-	leg_tasks_end_replacement(&runtime->legs, name, wanted.cluster);
-}
-
-/* Until this daemon has heard from the others, it cannot tell whether they have gone on. */
-static void watch_replacements(void *data)
-{
-	struct runtime *runtime = data;
-	struct notes notes = {.runtime = runtime};
-	struct engine_status status;
-
-	turn_take();
-	engine_status(runtime->engine, &status);
-	if (status.joined && !runtime->stopping)
-		replace_note_find(PROCESS_RUN_DIR, &notes, end_replacement);
-	turn_give();
-	if (!status.joined || notes.count)
-		legs_link_watch_replacements(runtime);
-}
-
-void legs_link_watch_replacements(struct runtime *runtime)
-{
-	qb_loop_timer_handle ignored;
-
-	if (qb_loop_timer_add(runtime->loop, QB_LOOP_LOW, REPLACEMENTS_NS, runtime,
-			      watch_replacements, &ignored))
-		log_error("no timer for mirrors that a killed command leaves suspended");
 }

@@ -14,7 +14,5 @@ void legs_link_ports(struct engine_ports *ports);
 void legs_link_init(struct runtime *runtime);
 /* Forgets what was seen of the mirror, unless it has another table. */
 void legs_link_table_removed(struct runtime *runtime, const char *uuid);
-/* Ends the changes that notes of an earlier release tell of (replace_note.h). Once, when there is an engine. */
-void legs_link_watch_replacements(struct runtime *runtime);
 
 #endif

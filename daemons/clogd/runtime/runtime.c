@@ -113,7 +113,6 @@ static void start_engine(struct runtime *runtime)
 	log_info("serving the kernel as node %u, log devices by %s", settings.node,
 		 blockio_engine(runtime->blockio));
 	find_errors_of_before(runtime);
-	legs_link_watch_replacements(runtime);
 	troubles_watch(runtime);
 	lifecycle_ready(runtime);
 }

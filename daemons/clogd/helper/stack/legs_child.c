@@ -6,14 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 
 #include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/helper/stack/legs_child_label.h"
 #include "daemons/clogd/helper/stack/legs_child_members.h"
 #include "daemons/clogd/helper/stack/legs_child_request.h"
-#include "daemons/clogd/process/process.h"
-#include "daemons/shared/files/replace_note.h"
 
 static bool parse_layout(const char *word, struct legs_request *request)
 {
@@ -64,23 +61,6 @@ int legs_child_act(char *const *words)
 		error = legs_child_advance_labels(&request);
 	if (!error)
 		helper_answer(&answer, sizeof(answer));
-	return error;
-}
-
-/* Finishes a "clogctl leg replace" that was killed. If this process is killed too, the next one does it. */
-int legs_child_end_replacement(char *const *words)
-{
-	struct replace_cluster cluster;
-	uint32_t devices_id;
-	int error;
-
-	if (sscanf(words[2], "%" SCNu64 ":%" SCNu32, &cluster.changeovers, &cluster.devices_id) !=
-	    2)
-		return -EINVAL;
-	(void)mlockall(MCL_CURRENT);
-	error = replace_note_end(PROCESS_RUN_DIR, words[1], cluster, &devices_id);
-	if (!error)
-		helper_answer(&devices_id, sizeof(devices_id));
 	return error;
 }
 

@@ -7,6 +7,5 @@ int legs_child_act(char *const *words);
 int legs_child_errors(char *const *words);
 int legs_child_repair(char *const *words);
 int legs_child_auto_repair(char *const *words);
-int legs_child_end_replacement(char *const *words);
 
 #endif
