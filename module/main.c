@@ -23,8 +23,6 @@
 
 /* Of the bits that the protocol reserves: the daemon does not answer. */
 #define REQUEST_UNANSWERED 0x100
-/* An older daemon answers all the same. Few requests ever have this number. */
-#define UNANSWERED_SEQ U32_MAX
 
 #define ASKED_TYPE "userspace"
 #define OWN_TYPE   "clogd"
@@ -65,7 +63,6 @@ static bool send_clears(void *context, const uint64_t *regions, unsigned int cou
 		/* As userspace_ctr() makes it. */
 		.luid = (unsigned long)own->asked->context,
 		.version = DM_ULOG_REQUEST_VERSION,
-		.seq = UNANSWERED_SEQ,
 		.request_type = DM_ULOG_CLEAR_REGION | REQUEST_UNANSWERED,
 		.data_size = count * sizeof(*regions),
 	};

@@ -382,7 +382,7 @@ bool mark_cache_may_read(const struct mark_cache *cache, uint64_t now_ms)
 	return cache->is_on && (uint32_t)now_ms - cache->round_ms < MARK_CACHE_ROUND_MS;
 }
 
-/* In messages of their own, because an older daemon rejects one with a range as a whole. */
+/* Gives back the extents that have been idle for long. */
 static void tidy_extents(struct mark_cache *cache, uint64_t now_ms)
 {
 	uint64_t ranges[MARK_CACHE_CLEARS_MAX];

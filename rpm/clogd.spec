@@ -66,9 +66,8 @@ fi
 
 %postun
 [ ! -d /run/systemd/system ] || systemctl daemon-reload
-# An upgrade: live mirrors do not notice the restart. What is installed now may be an earlier version, without that program.
-may_restart=/usr/libexec/clogd/may-restart
-if [ "$1" != 0 ] && [ -d /run/systemd/system ] && { [ ! -x $may_restart ] || $may_restart; }; then
+# An upgrade: live mirrors do not notice the restart.
+if [ "$1" != 0 ] && [ -d /run/systemd/system ] && /usr/libexec/clogd/may-restart; then
 	systemctl try-restart clogd.service
 fi
 

@@ -6,8 +6,6 @@
 #include "common/printable.h"
 #include "config.h"
 #include "daemons/clogctl/cli/command.h"
-#include "daemons/clogctl/start/on_node.h"
-#include "daemons/shared/tasks/label_task.h"
 
 static const struct command *const commands[] = {
 	&create_command,        &up_command,      &down_command,         &adopt_command,
@@ -107,8 +105,6 @@ int main(int argc, char **argv)
 		print_help();
 		return CTL_FINE;
 	}
-	if (argc == 3 && strcmp(argv[1], LABEL_TASK_COMMAND) == 0)
-		return on_node_main(argv[2]);
 	if (!command)
 		return fail_command(word);
 	if (asks || wants_help(argc - 1, argv + 1)) {

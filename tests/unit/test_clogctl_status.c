@@ -301,9 +301,9 @@ static void a_leg_that_is_out_is_told_with_all_that_is_known(void **state)
 		false);
 	assert_says(text,
 		    "\noff: leg 2 of 2 is not in use, and lacks 12.0 MiB; it stays out of use "
-		    "while a node has 'replace-legs = off' or an older clogd\n");
+		    "while a node has 'replace-legs = off'\n");
 	free(text);
-	/* An older daemon says less. */
+	/* Without a list of legs there is only the reason. */
 	text = print_table(SAMPLE_STATUS(SAMPLE_LOG("old", "u", "active", "leg 2 of 2 failed", 128,
 						    "\"degraded\":true,")),
 			   false);
@@ -370,7 +370,7 @@ static void a_disk_that_cannot_be_verified_is_only_remarked_on(void **state)
 		SAMPLE_LOG("m", "u", "active", "", 128,
 			   "\"legs\":[{\"state\":\"in use\",\"id\":\"naa.1\",\"verified\":true},"
 			   "{\"state\":\"in use\",\"id\":\"naa.2\",\"verified\":false},"
-			   "{\"state\":\"in use\",\"verified\":false},{\"state\":\"in use\"}],"));
+			   "{\"state\":\"in use\",\"verified\":false}],"));
 	char *text = print_log(json);
 
 	(void)state;
@@ -378,8 +378,6 @@ static void a_disk_that_cannot_be_verified_is_only_remarked_on(void **state)
 	assert_says(text, "leg 2         in use, naa.2; clogd cannot verify this node's disk");
 	assert_says(text,
 		    "leg 3         in use; clogd cannot verify this node's disk: it has no WWID");
-	/* An older daemon does not tell. */
-	assert_says(text, "leg 4         in use\n");
 	assert_severity(json, SEVERITY_FINE);
 	free(text);
 }

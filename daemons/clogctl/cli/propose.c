@@ -53,9 +53,6 @@ static int ask(struct attempt *attempt, const char *verb, uint64_t number)
 		return refuse(attempt->refusal, CTL_USAGE, client_error_text(error));
 	if (answer.status == CTL_FINE)
 		attempt->status = json_tokener_parse(answer.text);
-	else if (strstr(answer.text, "unknown request"))
-		failed = refuse(attempt->refusal, CTL_ATTENTION,
-				"this node runs an older clogd: restart it");
 	else
 		failed = refuse(attempt->refusal, CTL_ATTENTION, answer.text);
 	free(answer.text);

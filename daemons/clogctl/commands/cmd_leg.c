@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
-#include "daemons/clogctl/commands/leg_change.h"
 #include "daemons/clogctl/legs/leg_name.h"
 #include "daemons/clogctl/legs/leg_order.h"
 #include "daemons/clogctl/legs/leg_prefer.h"
@@ -92,12 +91,7 @@ static int run(const struct command *command, int argc, char **argv)
 		request.is_full_copy |= option == OPTION_FULL_COPY;
 		request.is_dry_run |= option == OPTION_DRY_RUN;
 	}
-	argv += optind;
-	argc -= optind;
-	/* Of a log of that name the second word is an order. */
-	if (argc == 3 && strcmp(argv[0], "change") == 0 && strchr(argv[1], ' '))
-		return leg_change_run(command, argv[1], argv[2]);
-	return act(command, &request, argc, argv);
+	return act(command, &request, argc - optind, argv + optind);
 }
 
 const struct command leg_command = {

@@ -98,23 +98,6 @@ static int verify(const struct status *status, const struct what *what)
 	return exit_status;
 }
 
-/* An older daemon cannot tell a difference from a write. */
-static int check_daemon(void)
-{
-	struct answer answer;
-	int error = client_ask("verify end 0", &answer);
-	bool is_old;
-
-	if (error)
-		return command_fail_ask(error);
-	is_old = answer.status == CTL_USAGE;
-	if (is_old)
-		fputs("clogctl verify: the running clogd is older than clogctl; restart it\n",
-		      stderr);
-	free(answer.text);
-	return is_old ? CTL_USAGE : 0;
-}
-
 static bool parse_end(const char *text, uint64_t *end_ms)
 {
 	uint64_t ms;
@@ -179,11 +162,6 @@ static int run(const struct command *command, int argc, char **argv)
 					    CHANGE_MS, &status);
 	if (failed)
 		return failed;
-	failed = check_daemon();
-	if (failed) {
-		status_free(&status);
-		return failed;
-	}
 	object = json_object_new_object();
 	if (what.as_json) {
 		what.how.all = json_object_new_array();

@@ -6,8 +6,7 @@
 #include "daemons/clogctl/answers/status.h"
 
 /* Of a disk that is not in use. */
-#define LEGS_TEXT_LEFT_ALONE \
-	"it stays out of use while a node has 'replace-legs = off' or an older clogd"
+#define LEGS_TEXT_LEFT_ALONE "it stays out of use while a node has 'replace-legs = off'"
 
 /*
  * Half a sentence: which leg, since when, why, how much it lacks, and what comes next. False when all are in use, or the

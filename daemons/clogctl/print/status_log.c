@@ -166,8 +166,8 @@ static void print_unprotected(const struct node_status *node, const struct log_s
 		 ". Stop the mirror on all nodes, and start it with 'clogctl table --devices-id "
 		 "1'"},
 		{log->devices_id && log->left_alone,
-		 "clogd does not take failed disks out of use, so writes may wait for them. Give "
-		 "all nodes this version of clogd and 'replace-legs = on'"},
+		 "clogd does not take failed disks out of use, so writes may wait for them. Set "
+		 "'replace-legs = on' on all nodes"},
 		{!node->fencing && (node->members.count > 1 || !node->quorate),
 		 "without fencing, a partitioned node may still write while the others resync. Set "
 		 "up fencing, and set 'fencing = on' on all nodes"},

@@ -73,7 +73,7 @@ static void say_unheard(const struct log_status *log, struct trouble *trouble)
 		    nodes, log->unheard.ids[0]);
 }
 
-/* An older daemon has only the reason, which is another's where there is more to say. */
+/* If the list of legs shows nothing, the daemon's reason tells, unless that is about another trouble. */
 static void say_legs(const struct log_status *log, struct trouble *trouble)
 {
 	if (!legs_text(log, trouble->text, sizeof(trouble->text)) && !is_stuck(log) &&

@@ -43,7 +43,7 @@ static void describe_rate(char *rate, char *left, size_t size, const struct log_
 {
 	struct log_rate of = rates_of(rates, log->uuid);
 
-	/* An older daemon does not tell, and this program has not seen much yet. */
+	/* The daemon has watched the resync for longer than this program. */
 	if (log->resync_rate) {
 		of.known = true;
 		of.sync_bytes_per_second = log->resync_rate;

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "daemons/clogctl/cli/propose.h"
-#include "daemons/shared/tasks/label_task.h"
 
 /* Each task scans the disks once, so it gets as many words as its text has room for. */
 #define WORDS_BYTES (PROPOSAL_TEXT_SIZE * 3 / 4)
@@ -67,16 +66,4 @@ int on_all_nodes(const struct command *command, enum on_node_action action,
 int on_all_nodes_up_all(const struct command *command, size_t count)
 {
 	return count ? ask_nodes(command, ON_NODE_UP, NULL, 0, count) : CTL_FINE;
-}
-
-int on_node_main(const char *text)
-{
-	static const struct command command = {.name = LABEL_TASK_COMMAND};
-	struct json_object *task = json_tokener_parse(text);
-	int status = labelled_need_root(&command);
-
-	if (!status)
-		status = node_task_run(command_reporter(&command), task);
-	json_object_put(task);
-	return status;
 }

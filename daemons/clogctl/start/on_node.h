@@ -11,7 +11,5 @@ int on_all_nodes(const struct command *command, enum on_node_action action,
 		 const char *const *words, size_t count);
 /* Each node starts all mirrors that it sees, with one scan of its disks. `count`: how many this node has. */
 int on_all_nodes_up_all(const struct command *command, size_t count);
-/* An older clogd runs "clogctl LABEL_TASK_COMMAND TEXT" for such a task, and may still run after the package is upgraded. */
-int on_node_main(const char *text);
 
 #endif

@@ -138,22 +138,6 @@ static void run_fenced(struct runtime *runtime, uint64_t call, const char *words
 	runtime_after_input(runtime);
 }
 
-/* "5 UUID": for clogctl table, which leg a table with that number should name first. */
-static void run_first_leg(struct runtime *runtime, uint64_t call, const char *words)
-{
-	unsigned int devices_id = 0;
-	int length = 0;
-
-	(void)sscanf(words, "%u %n", &devices_id, &length);
-	if (!length || !devices_id || !words[length])
-		answer(runtime, call, CTL_USAGE, "first-leg: a number and a uuid are required\n");
-	else
-		answer(runtime, call, CTL_FINE, "%d\n",
-		       runtime->engine
-			       ? engine_first_leg(runtime->engine, words + length, devices_id) + 1
-			       : 1);
-}
-
 static void run_dump(struct runtime *runtime, uint64_t call, const char *words)
 {
 	int error = *words ? 0 : log_dump(PROCESS_BLACKBOX);
@@ -184,9 +168,8 @@ static void run_log_level(struct runtime *runtime, uint64_t call, const char *wo
 
 static const char *const limits_hold[] = {
 	[ENGINE_LIMIT_EVERYWHERE] = "on all nodes, until clogd is restarted there",
-	[ENGINE_LIMIT_HERE] =
-		"on this node only, because the cluster has no quorum, or a node has an "
-		"older clogd or is just joining: run the command on the others as well",
+	[ENGINE_LIMIT_HERE] = "on this node only, because the cluster has no quorum, or a node is "
+			      "just joining: run the command on the others as well",
 };
 
 /* "100M UUID" */
@@ -260,7 +243,6 @@ static const struct {
 	{"prefer", preferences_verb},
 	{"resync-limit", run_resync_limit},
 	{"verify", verbs_verify},
-	{"first-leg", run_first_leg},
 	{"start", verbs_start},
 	{"label", labels_verb},
 	{"propose", proposals_verb_propose},

@@ -14,7 +14,7 @@ static const char *const refusals[] = {
 	[ENGINE_OFFLINE_OFF] = "this node has 'replace-legs = off'. Set it to 'on' in the "
 			       "configuration of all nodes, and restart clogd",
 	[ENGINE_OFFLINE_OFF_ELSEWHERE] =
-		"a node has replace-legs off or an older clogd, or is just joining. All nodes need "
+		"a node has replace-legs off, or is just joining. All nodes need "
 		"'replace-legs = on'",
 	[ENGINE_OFFLINE_OTHERS_MIRROR] =
 		"the mirror's table has no device-set number, without which "

@@ -345,7 +345,6 @@ void setting_show(const struct setting *setting, const struct options *options, 
 		size_show(text, *(const uint32_t *)value);
 		break;
 	case SETTING_MS:
-		/* The Pacemaker agent may give this text to an older daemon, which knows no larger unit. */
 		time_show(text, *(const uint32_t *)value, TIME_SECOND);
 		if (setting->may_be_off && *(const uint32_t *)value == 0)
 			(void)snprintf(text, SETTING_TEXT_SIZE, "off");

@@ -11,7 +11,7 @@
 struct json_object *json_member(struct json_object *object, const char *key); /* NULL: none */
 uint64_t json_number(struct json_object *object, const char *key);
 bool json_flag(struct json_object *object, const char *key);
-/* Borrowed; as printable.h has it, whatever an older daemon says. */
+/* Borrowed; as printable.h has it, whatever the daemon says. */
 const char *json_string(struct json_object *object, const char *key);
 /* Of an array; 0 for anything else. */
 size_t json_length(struct json_object *array);

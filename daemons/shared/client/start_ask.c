@@ -31,21 +31,6 @@ static void parse_answer(const char *text, struct start_answer *answer)
 	json_object_put(json);
 }
 
-static void ask_first_leg(const char *uuid, uint32_t devices_id, struct start_answer *answer)
-{
-	char question[CTL_LINE_SIZE];
-	struct answer reply;
-	unsigned long first;
-
-	(void)snprintf(question, sizeof(question), "first-leg %" PRIu32 " %s", devices_id, uuid);
-	if (client_ask(question, &reply))
-		return;
-	first = reply.status == CTL_FINE ? strtoul(reply.text, NULL, 10) : 0;
-	if (first >= 1 && first <= LEGS_MAX)
-		answer->first_leg = (uint8_t)(first - 1);
-	free(reply.text);
-}
-
 bool start_ask(const char *uuid, uint32_t devices_id, uint16_t absent, bool force,
 	       struct start_answer *answer)
 {
@@ -59,8 +44,6 @@ bool start_ask(const char *uuid, uint32_t devices_id, uint16_t absent, bool forc
 		return true;
 	if (reply.status == CTL_FINE)
 		parse_answer(reply.text, answer);
-	else
-		ask_first_leg(uuid, devices_id, answer);
 	free(reply.text);
 	return reply.status == CTL_FINE;
 }

@@ -6,8 +6,8 @@
 #include "cluster/state/start/start_answer.h"
 
 /*
- * `absent`: the places that the mirror is to do without. False: the daemon is an older one, which tells only the first leg and
- * keeps no disk set.
+ * `absent`: the places that the mirror is to do without. False: the daemon has rejected the question as malformed. The verdict
+ * is ANSWER_NONE then, as it is without a daemon.
  */
 bool start_ask(const char *uuid, uint32_t devices_id, uint16_t absent, bool force,
 	       struct start_answer *answer);

@@ -44,11 +44,10 @@ bool label_task_check_decode(struct json_object *json, struct label_task_check *
 
 	*check = (struct label_task_check){0};
 	if (!get_text(json, "name", check->name, sizeof(check->name)) ||
+	    !get_text(json, "claim", check->claim, sizeof(check->claim)) ||
 	    !json_object_is_type(disks, json_type_array) ||
 	    json_object_array_length(disks) > LEGS_MAX)
 		return false;
-	/* Older commands send none. */
-	(void)get_text(json, "claim", check->claim, sizeof(check->claim));
 	for (; check->count < json_object_array_length(disks); check->count++) {
 		struct json_object *from = json_object_array_get_idx(disks, check->count);
 		struct label_task_disk *to = &check->disks[check->count];

@@ -8,16 +8,15 @@
 #include "cluster/state/label/label.h"
 #include "daemons/shared/disks/new_disk.h"
 
-/* Each node starts or stops mirrors (start/node_task.h). Older daemons know it by this name, and run clogctl with that option. */
+/* Each node starts or stops mirrors (start/node_task.h). */
 #define LABEL_TASK_ON_NODE "clogctl"
-#define LABEL_TASK_COMMAND "--on-node"
 
 /* Each node checks that it can have a new mirror on these disks. */
 #define LABEL_TASK_CHECK "check-creation"
 
 struct label_task_check {
 	char name[LABEL_NAME_SIZE];
-	char claim[ULOG_UUID_SIZE]; /* the UUID for name_claim_check(); "": none is made */
+	char claim[ULOG_UUID_SIZE]; /* the UUID for name_claim_check() */
 	struct label_task_disk {
 		struct new_disk disk;
 		bool is_kept; /* it keeps its data, and gets no token */
