@@ -153,19 +153,33 @@ static void a_file_is_read_as_people_save_it(void **state)
 		"\nfencing = \"on\"",
 		"\n\302\240fencing\302\240=\302\240on\302\240# x",
 	};
-	static const char utf16[] = "\377\376\n\0f\0e\0n\0c\0i\0n\0g\0=\0o\0n\0\n";
 	struct reading reading;
 
 	(void)state;
-	for (size_t i = 0; i <= ARRAY_SIZE(texts); i++) {
-		if (i < ARRAY_SIZE(texts))
-			read_text(texts[i], &reading);
-		else
-			read_bytes(utf16, sizeof(utf16), &reading);
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+		read_text(texts[i], &reading);
 		assert_string_equal(reading.errors, "");
 		assert_int_equal(reading.result, 0);
 		assert_true(reading.options.engine.fencing);
 		assert_int_equal(reading.lines.line[settings_find("fencing") - settings], 2);
+		free(reading.errors);
+	}
+}
+
+static void utf_16_is_refused_with_the_remedy(void **state)
+{
+	static const char texts[][25] = {
+		"\377\376f\0e\0n\0c\0i\0n\0g\0=\0o\0n\0\n\0",
+		"\376\377\0f\0e\0n\0c\0i\0n\0g\0=\0o\0n\0\n",
+		"#\0\n\0s\0l\0o\0t\0s\0=\0o\0f\0f\0\n\0",
+	};
+	struct reading reading;
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+		read_bytes(texts[i], sizeof(texts[i]) - 1, &reading);
+		assert_int_equal(reading.result, -EINVAL);
+		assert_non_null(strstr(reading.errors, "UTF-16 or no text: save it as UTF-8\n"));
 		free(reading.errors);
 	}
 }
@@ -265,7 +279,8 @@ static void a_binary_file_is_refused(void **state)
 	read_bytes("hold = 1\0\n", 10, &reading);
 	assert_int_equal(reading.result, -EINVAL);
 	assert_string_equal(reading.errors,
-			    "clogd: " PATH ": contains NUL bytes: not a text file\n");
+			    "clogd: " PATH
+			    ": contains NUL bytes, so it is UTF-16 or no text: save it as UTF-8\n");
 	free(reading.errors);
 }
 
@@ -446,6 +461,7 @@ int main(void)
 		cmocka_unit_test(each_kind_of_setting_is_taken),
 		cmocka_unit_test(what_is_wrong_is_told_with_its_line),
 		cmocka_unit_test(a_file_is_read_as_people_save_it),
+		cmocka_unit_test(utf_16_is_refused_with_the_remedy),
 		cmocka_unit_test(numbers_have_units_where_they_are_of_something),
 		cmocka_unit_test(a_number_that_looks_like_seconds_keeps_its_meaning_with_a_warning),
 		cmocka_unit_test(an_unknown_setting_is_told_what_there_is),

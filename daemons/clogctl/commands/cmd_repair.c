@@ -7,7 +7,6 @@
 
 #include "common/memory.h"
 #include "common/size_text.h"
-#include "common/text_decode.h"
 #include "daemons/clogctl/cli/command.h"
 #include "daemons/clogctl/cli/guard.h"
 #include "daemons/clogctl/disks/claims.h"

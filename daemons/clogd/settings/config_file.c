@@ -2,13 +2,11 @@
 #include "daemons/clogd/settings/config_file.h"
 
 #include <errno.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/memory.h"
 #include "common/printable.h"
-#include "common/text_decode.h"
 
 #define FILE_MAX   (256 * 1024) /* bytes */
 #define SHOWN_SIZE 128
@@ -32,7 +30,7 @@ static void refuse(struct reader *reader, const char *name, const char *why)
 		*shown ? ": " : "", why);
 }
 
-/* The bytes of the blank that begins here; of pages that text is copied from, too. 0: none. */
+/* The bytes of the blank that begins here; also those of web pages, and a byte order mark. 0: none. */
 static size_t blank_size(const char *text)
 {
 	if (*text == ' ' || *text == '\t')
@@ -137,18 +135,22 @@ static void take_line(struct reader *reader, char *text)
 	set(reader, trim(text), unquote(trim(equals + 1)));
 }
 
+/* A line ends with "\n", "\r\n" or "\r". Otherwise a comment could hide the settings that an editor shows below it. */
 static void take_text(struct reader *reader, char *text)
 {
-	while (text) {
-		char *line = strsep(&text, "\n");
+	while (*text) {
+		char *line = text;
+		char *end = line + strcspn(line, "\r\n");
 
+		text = end + (strncmp(end, "\r\n", 2) == 0 ? 2 : *end != '\0');
+		*end = '\0';
 		reader->line++;
 		take_line(reader, line);
 	}
 }
 
 /* 0 or a negative errno. */
-static int read_bytes(const char *path, uint8_t *bytes, size_t *size)
+static int read_bytes(const char *path, char *bytes, size_t *size)
 {
 	FILE *file = fopen(path, "re");
 	int error = 0;
@@ -169,21 +171,20 @@ int config_file_read(const char *path, struct options *options, struct config_li
 		     FILE *errors)
 {
 	struct reader reader = {.path = path, .options = options, .lines = lines, .errors = errors};
-	uint8_t *bytes = memory_new(1, FILE_MAX + 1);
+	char *text = memory_new(1, FILE_MAX + 1);
 	size_t size = 0;
-	int error = read_bytes(path, bytes, &size);
-	char *text = error ? NULL : text_decode(bytes, size);
+	int error = read_bytes(path, text, &size);
 
 	memset(lines, 0, sizeof(*lines));
-	free(bytes);
-	if (error)
-		return error;
-	if (text) {
-		take_text(&reader, text);
-	} else {
-		reader.wrong = true;
-		fprintf(errors, "clogd: %s: contains NUL bytes: not a text file\n", path);
+	if (!error && memchr(text, '\0', size)) {
+		fprintf(errors,
+			"clogd: %s: contains NUL bytes, so it is UTF-16 or no text: save it as "
+			"UTF-8\n",
+			path);
+		error = -EINVAL;
 	}
+	if (!error)
+		take_text(&reader, text);
 	free(text);
-	return reader.wrong ? -EINVAL : 0;
+	return reader.wrong ? -EINVAL : error;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The configuration file: lines of `name = value`, names as of the long
- * options; `name: value`, capitals, `_` for `-`, quotes and any encoding and
- * line ends of editors are taken too. A `#` or `;` at the start of a line or
+ * options; `name: value`, capitals, `_` for `-`, quotes, a byte order mark and
+ * any line ends are taken too. It is UTF-8. A `#` or `;` at the start of a line or
  * behind a blank begins a comment.
  */
 #ifndef CLOGD_DAEMONS_CONFIG_FILE_H
