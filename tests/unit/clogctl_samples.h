@@ -17,7 +17,7 @@
 	"{\"uuid\":\"" uuid "\",\"name\":\"" name                                     \
 	"\",\"type\":\"clustered-disk\",\"state\":\"" state "\",\"reason\":\"" reason \
 	"\",\"region_size\":1024,\"regions\":128,\"in_sync\":" #in_sync               \
-	",\"attached\":[1,2,3],\"writer\":1,\"log_device\":{\"device\":\"/dev/"       \
+	",\"active_on\":[1,2,3],\"log_writer\":1,\"log_device\":{\"device\":\"/dev/"  \
 	"log\",\"health\":\"A\"},"                                                    \
 	"\"instances\":[{\"luid\":1,\"state\":\"active\"}]," rest                     \
 	"\"counters\":{\"requests\":40,\"flushes\":7}}"
@@ -28,7 +28,7 @@
 		   "{\"node\":3,\"regions\":8}],")
 #define SAMPLE_COPYING                                             \
 	SAMPLE_LOG("copying", "LVM-abccopying", "active", "", 127, \
-		   "\"recovering\":[{\"node\":2,\"region\":9}],\"resync_limit\":104857600,")
+		   "\"resyncing\":[{\"node\":2,\"region\":9}],\"resync_limit\":104857600,")
 #define SAMPLE_DIFFERS                                                              \
 	SAMPLE_LOG("differs", "LVM-abcdiffers", "active", "", 128,                  \
 		   "\"verified\":{\"node\":3,\"ended\":1700000000,\"regions\":128," \
@@ -44,12 +44,12 @@
 /* At 512 KiB a second, 16 regions of it are left. */
 #define SAMPLE_RESYNC                                            \
 	SAMPLE_LOG("resync", "LVM-abcresync", "active", "", 112, \
-		   "\"recovering\":[{\"node\":2,\"region\":9}],\"resync_rate\":524288,")
+		   "\"resyncing\":[{\"node\":2,\"region\":9}],\"resync_rate\":524288,")
 /* No leg works, one is out of use already, and the log is in memory. */
 #define SAMPLE_STUCK                                                                              \
 	"{\"uuid\":\"LVM-abcstuck\",\"name\":\"stuck\",\"type\":\"clustered-core\","              \
 	"\"state\":\"active\",\"reason\":\"no leg works here: writes wait\","                     \
-	"\"region_size\":1024,\"regions\":128,\"in_sync\":128,\"attached\":[1,2,3],"              \
+	"\"region_size\":1024,\"regions\":128,\"in_sync\":128,\"active_on\":[1,2,3],"             \
 	"\"log_device\":{\"device\":\"\",\"health\":\"A\",\"in_memory\":true,\"in_memory_s\":75," \
 	"\"failing_on\":[1,2]},\"instances\":[{\"luid\":1,\"state\":\"active\"}],"                \
 	"\"writes_wait\":true,\"degraded\":true,\"missed\":24,\"legs\":[{\"state\":\"in use\","   \
@@ -60,8 +60,8 @@
 /* A disk in each state. */
 #define SAMPLE_DISKS                                                                               \
 	"{\"uuid\":\"disks\",\"name\":\"disks\",\"type\":\"clustered-core\",\"state\":\"active\"," \
-	"\"region_size\":1024,\"regions\":128,\"in_sync\":120,\"attached\":[1,2,3],\"devices_"     \
-	"id\":1,"                                                                                  \
+	"\"region_size\":1024,\"regions\":128,\"in_sync\":120,\"active_on\":[1,2,3],"              \
+	"\"device_set\":1,"                                                                        \
 	"\"degraded\":true,\"missed\":24,\"log_device\":{\"in_memory\":true,\"failing_on\":[3],"   \
 	"\"path\":\"/dev/sde\",\"id\":\"naa.5\"},\"legs\":["                                       \
 	"{\"state\":\"in use\",\"path\":\"/dev/mapper/a\",\"id\":\"naa.1\"},"                      \
@@ -76,7 +76,7 @@
 #define SAMPLE_FROZEN SAMPLE_LOG("frozen", "LVM-abcfrozen", "frozen", "no | quorum", 128, "")
 #define SAMPLE_LOST                                          \
 	SAMPLE_LOG("lost", "LVM-xyzlost", "active", "", 120, \
-		   "\"waits_for_fencing\":true,\"lost\":[3],")
+		   "\"waits_for_fencing\":true,\"unfenced\":[3],")
 #define SAMPLE_NAMELESS                                                             \
 	SAMPLE_LOG("", "LVM-0123456789012345678901234567890123456789", "suspended", \
 		   "not in use on this node", 128, "")

@@ -14,7 +14,7 @@
 #define IN_USE   "{\"state\":\"in use\"}"
 #define STATUS(legs)                                               \
 	SAMPLE_STATUS(SAMPLE_LOG("m", "uuid-m", "active", "", 128, \
-				 "\"devices_id\":5,\"legs\":[" legs "],"))
+				 "\"device_set\":5,\"legs\":[" legs "],"))
 
 /* The mirror has the legs /disks/a to /disks/d. The first proposal comes too late: the first leg has left. */
 static struct {

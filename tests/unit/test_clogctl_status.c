@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "daemons/clogctl/answers/find_log.h"
+#include "daemons/clogctl/print/legs_text.h"
 #include "daemons/clogctl/print/status_table.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/trouble.h"
@@ -252,8 +253,8 @@ static void the_table_has_a_line_a_log_and_says_what_to_do(void **state)
 	assert_says(text, "node 2, clogd 0.1.0: quorate, members 1,2,3\n"
 			  "NAME  ");
 	assert_says(text, "\nfine     ");
-	assert_says(text, "99.2%   1,2,3  1       9@2 ");
-	assert_says(text, "...89012345678901234567890123456789  clustered-disk  suspended  100.0%");
+	assert_says(text, "  resyncing  -     99.2%  ");
+	assert_says(text, "...89012345678901234567890123456789  64.0 MiB  suspended  ");
 	assert_says(text, "\nlost: dead node 3 not confirmed as fenced, resync waits; if fencing "
 			  "failed, power the node off and run 'clogctl fenced 3'\n");
 	/* The table says it already. */
@@ -266,11 +267,11 @@ static void the_table_has_a_line_a_log_and_says_what_to_do(void **state)
 	assert_says(text, "frozen:" TEXT_PLAIN " frozen: no | quorum\n");
 	free(text);
 	text = print_table(SAMPLE_STATUS(""), false);
-	assert_says(text, "no logs\n");
+	assert_says(text, "no mirrors\n");
 	free(text);
-	text = print_table(
-		SAMPLE_STATUS(SAMPLE_LOG("unheard", "u", "active", "", 120, "\"unheard\":[2,3],")),
-		false);
+	text = print_table(SAMPLE_STATUS(SAMPLE_LOG("unheard", "u", "active", "", 120,
+						    "\"unknown_writes\":[2,3],")),
+			   false);
 	assert_says(text, "\nunheard: nodes 2,3 may be writing regions that no daemon knows of");
 	free(text);
 	text = print_table("{\"node\":{\"version\":\"0.1.0\"},\"logs\":[]}", false);
@@ -346,7 +347,7 @@ static void one_leg_looks_the_same_however_the_other_one_went(void **state)
 
 	(void)state;
 	assert_string_equal(texts[0], texts[1]);
-	assert_says(texts[0], "active  degraded  1,2,3");
+	assert_says(texts[0], "  degraded  1 of 2  -  ");
 	assert_string_equal(texts[2], texts[3]);
 	assert_says(texts[2], "in sync       only 1 of 2 legs\n");
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
@@ -383,50 +384,45 @@ static void a_disk_that_cannot_be_verified_is_only_remarked_on(void **state)
 }
 
 #define NUMBERED(state, in_sync, rest) \
-	SAMPLE_STATUS(SAMPLE_LOG("m", "u", state, "", in_sync, "\"devices_id\":1," rest))
+	SAMPLE_STATUS(SAMPLE_LOG("m", "u", state, "", in_sync, "\"device_set\":1," rest))
 #define LEGS(second) "\"legs\":[{\"state\":\"in use\"}," second "],"
 #define IN_USE       "{\"state\":\"in use\"}"
 
-static void the_overview_has_a_word_for_the_disks(void **state)
+static void the_disks_are_summed_up_in_a_word(void **state)
 {
 	static const struct {
 		const char *text;
-		const char *end_of_row;
+		const char *word;
 		bool is_in_sync;
 	} cases[] = {
-		{NUMBERED("active", 128, LEGS(IN_USE)), "  ok\n", true},
-		{NUMBERED("active", 9, LEGS("{\"state\":\"copying\"}")), "  resyncing\n", false},
-		{NUMBERED("active", 128, LEGS("{\"state\":\"copying\"}")), "  ok\n", false},
-		{NUMBERED("active", 128, LEGS(IN_USE) "\"resync_finishing\":true,"), "  ok\n",
-		 false},
-		{NUMBERED("active", 128, LEGS(IN_USE) "\"changing_legs\":[2],"), "  ok\n", false},
+		{NUMBERED("active", 128, LEGS(IN_USE)), "ok", true},
+		{NUMBERED("active", 9, LEGS("{\"state\":\"copying\"}")), "resyncing", false},
+		{NUMBERED("active", 128, LEGS("{\"state\":\"copying\"}")), "ok", false},
+		{NUMBERED("active", 128, LEGS(IN_USE) "\"resync_finishing\":true,"), "ok", false},
+		{NUMBERED("active", 128, LEGS(IN_USE) "\"changing_legs\":[2],"), "ok", false},
 		/* With one leg all regions may count as in sync. */
-		{NUMBERED("active", 128, LEGS("{\"state\":\"not in use\"}")), "  degraded\n",
-		 false},
-		{NUMBERED("active", 9, LEGS("{\"state\":\"not in use\"}")), "  degraded\n", false},
+		{NUMBERED("active", 128, LEGS("{\"state\":\"not in use\"}")), "degraded", false},
+		{NUMBERED("active", 9, LEGS("{\"state\":\"not in use\"}")), "degraded", false},
 		{NUMBERED("active", 128, LEGS("{\"state\":\"in use\",\"failing_on\":[2]}")),
-		 "  degraded\n", false},
+		 "degraded", false},
 		{NUMBERED("active", 128, LEGS(IN_USE ",{\"state\":\"spare\",\"failing_on\":[2]}")),
-		 "  degraded\n", true},
+		 "degraded", true},
 		{NUMBERED("active", 9, LEGS("{\"state\":\"copying\"},{\"state\":\"not in use\"}")),
-		 "  degraded,resyncing\n", false},
-		{NUMBERED("active", 9, "\"waits_for_fencing\":true,"), "  unsynced\n", false},
-		{SAMPLE_STATUS(SAMPLE_LOG("lvm", "u", "active", "", 127, "")), "  unsynced\n",
-		 false},
-		{SAMPLE_STATUS(SAMPLE_COPYING), "  resyncing\n", false},
-		{SAMPLE_STATUS(SAMPLE_DIFFERS), "  differ\n", true},
+		 "degraded,resyncing", false},
+		{NUMBERED("active", 9, "\"waits_for_fencing\":true,"), "unsynced", false},
+		{SAMPLE_STATUS(SAMPLE_LOG("lvm", "u", "active", "", 127, "")), "unsynced", false},
+		{SAMPLE_STATUS(SAMPLE_COPYING), "resyncing", false},
+		{SAMPLE_STATUS(SAMPLE_DIFFERS), "differ", true},
 		/* After a restart of the daemon. */
-		{SAMPLE_STATUS("{\"uuid\":\"u\",\"state\":\"joining\"}"), "  -\n", false},
+		{SAMPLE_STATUS("{\"uuid\":\"u\",\"state\":\"joining\"}"), "-", false},
 	};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct status status = sample_status(cases[i].text);
-		char *text = print_table(cases[i].text, false);
 
-		assert_says(text, cases[i].end_of_row);
+		assert_string_equal(legs_text_summary(&status.logs[0]), cases[i].word);
 		assert_int_equal(log_is_in_sync(&status.logs[0]), cases[i].is_in_sync);
-		free(text);
 		status_free(&status);
 	}
 }
@@ -562,8 +558,7 @@ static void all_that_fails_is_told(void **state)
 	struct printed printed;
 
 	(void)state;
-	assert_says(text, TEXT_RED "active");
-	assert_says(text, "  failed  ");
+	assert_says(text, TEXT_RED "waiting");
 	assert_says(text, TEXT_RED "stuck:" TEXT_PLAIN " no leg works here: writes wait\n");
 	assert_says(text, " leg 1 of 2 fails on nodes 1,2,3\n");
 	assert_says(text, " leg 2 of 2 is not in use, fails on node 2, and lacks 12.0 MiB; ");
@@ -611,7 +606,7 @@ static void a_resync_is_told_with_its_speed_and_end(void **state)
 	struct printed printed;
 
 	(void)state;
-	assert_says(text, "  9@2, 16 s left  /dev/log alive  resyncing\n");
+	assert_says(text, "  87.5%, 16 s left  ");
 	free(text);
 	printed_begin(&printed);
 	status_print_log(&status, &status.logs[0], &plain, printed.out);
@@ -688,7 +683,6 @@ static void a_terminal_gets_lines_that_fit_it(void **state)
 		for (size_t j = 0; j < status.log_count; j++)
 			status_print_log(&status, &status.logs[j], &looks[i], printed.out);
 		printed_end(&printed);
-		assert_silent(printed.text, "WRITER");
 		assert_says(printed.text, "\n                5.0 s after their last write");
 		for (char *line = strtok(printed.text, "\n"); line; line = strtok(NULL, "\n"))
 			if (!i && strlen(line) > 80)
@@ -698,7 +692,7 @@ static void a_terminal_gets_lines_that_fit_it(void **state)
 	status_free(&status);
 }
 
-static void a_terminal_gets_one_word_for_the_health_of_each_mirror(void **state)
+static void a_terminal_and_a_pipe_get_the_same_table(void **state)
 {
 	struct status status = sample_status(SAMPLE_STATUS(
 		SAMPLE_FINE "," SAMPLE_DEGRADED "," SAMPLE_RESYNC "," SAMPLE_STUCK "," SAMPLE_DISKS
@@ -706,20 +700,23 @@ static void a_terminal_gets_one_word_for_the_health_of_each_mirror(void **state)
 	struct printed printed;
 
 	(void)state;
-	printed_begin(&printed);
-	status_print(&status, &(struct status_look){.width = 80}, printed.out);
-	printed_end(&printed);
-	assert_says(printed.text,
-		    "NAME      SIZE      HEALTH     LEGS    PROGRESS                  NODES\n"
-		    "fine      64.0 MiB  healthy    -       -                         1,2,3\n"
-		    "degraded  64.0 MiB  degraded   1 of 3  -                         1,2,3\n"
-		    "resync    64.0 MiB  resyncing  -       87.5%, 16 s left          1,2,3\n"
-		    "stuck     64.0 MiB  waiting    1 of 2  -                         1,2,3\n"
-		    "disks     64.0 MiB  degraded   1 of 4  93.7%                     1,2,3\n"
-		    "frozen    64.0 MiB  frozen     -       -                         1,2,3\n"
-		    "lost      64.0 MiB  unsynced   -       93.7%, waits for fencing  1,2,3\n"
-		    "differs   64.0 MiB  differ     -       -                         1,2,3\n");
-	free(printed.text);
+	for (int width = 0; width <= 80; width += 80) {
+		printed_begin(&printed);
+		status_print(&status, &(struct status_look){.width = width}, printed.out);
+		printed_end(&printed);
+		assert_says(
+			printed.text,
+			"NAME      SIZE      HEALTH     LEGS    PROGRESS                  NODES\n"
+			"fine      64.0 MiB  healthy    -       -                         1,2,3\n"
+			"degraded  64.0 MiB  degraded   1 of 3  -                         1,2,3\n"
+			"resync    64.0 MiB  resyncing  -       87.5%, 16 s left          1,2,3\n"
+			"stuck     64.0 MiB  waiting    1 of 2  -                         1,2,3\n"
+			"disks     64.0 MiB  degraded   1 of 4  93.7%                     1,2,3\n"
+			"frozen    64.0 MiB  frozen     -       -                         1,2,3\n"
+			"lost      64.0 MiB  unsynced   -       93.7%, waits for fencing  1,2,3\n"
+			"differs   64.0 MiB  differ     -       -                         1,2,3\n");
+		free(printed.text);
+	}
 	status_free(&status);
 }
 
@@ -763,7 +760,7 @@ int main(void)
 		cmocka_unit_test(a_leg_that_is_out_is_told_with_all_that_is_known),
 		cmocka_unit_test(one_leg_looks_the_same_however_the_other_one_went),
 		cmocka_unit_test(a_disk_that_cannot_be_verified_is_only_remarked_on),
-		cmocka_unit_test(the_overview_has_a_word_for_the_disks),
+		cmocka_unit_test(the_disks_are_summed_up_in_a_word),
 		cmocka_unit_test(a_disk_that_hangs_is_named),
 		cmocka_unit_test(an_absent_disk_is_named_by_its_wwid_and_last_path),
 		cmocka_unit_test(each_disk_has_a_line),
@@ -773,7 +770,7 @@ int main(void)
 		cmocka_unit_test(all_that_fails_is_told),
 		cmocka_unit_test(one_log_is_told_in_full),
 		cmocka_unit_test(a_resync_is_told_with_its_speed_and_end),
-		cmocka_unit_test(a_terminal_gets_one_word_for_the_health_of_each_mirror),
+		cmocka_unit_test(a_terminal_and_a_pipe_get_the_same_table),
 		cmocka_unit_test(a_terminal_gets_lines_that_fit_it),
 		cmocka_unit_test(the_last_comparison_is_told_with_its_node),
 		cmocka_unit_test(half_of_a_cluster_says_whom_to_fence),

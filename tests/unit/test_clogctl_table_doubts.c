@@ -18,8 +18,8 @@
 #define NUMBER 5 /* the device-set number */
 #define IN_USE(name, number, instances, rest)                                              \
 	SAMPLE_STATUS("{\"uuid\":\"" name "\",\"name\":\"" name "\",\"state\":\"active\"," \
-		      "\"devices_id\":" #number ",\"region_size\":1024,\"regions\":128,"   \
-		      "\"attached\":[1],\"instances\":[" instances "]" rest "}")
+		      "\"device_set\":" #number ",\"region_size\":1024,\"regions\":128,"   \
+		      "\"active_on\":[1],\"instances\":[" instances "]" rest "}")
 #define HERE "{\"luid\":1}"
 
 static char directory[] = "/tmp/clogd-test-XXXXXX";

@@ -21,7 +21,7 @@
 #define LOG(name, attached, ended)                                                       \
 	"{\"uuid\":\"uuid-" name "\",\"name\":\"" name "\",\"type\":\"clustered-disk\"," \
 	"\"state\":\"active\",\"region_size\":1024,\"regions\":128,\"in_sync\":128,"     \
-	"\"attached\":" attached ",\"instances\":[{\"luid\":1,\"state\":\"active\"}],"   \
+	"\"active_on\":" attached ",\"instances\":[{\"luid\":1,\"state\":\"active\"}],"  \
 	"\"verified\":{\"node\":1,\"ended\":" #ended ",\"regions\":128,\"differing\":0}}"
 #define REGION_BYTES (512 * 1024)
 #define DATA         7

@@ -219,7 +219,7 @@ static void a_line_is_new_when_something_changed(void **state)
 	static const char *const changes[] = {
 		FINE_BUT("\"changing_legs\":[3],"),
 		FINE_BUT("\"changing_legs\":[3],\"changing_legs_s\":9,"),
-		FINE_BUT("\"unheard\":[3],"),
+		FINE_BUT("\"unknown_writes\":[3],"),
 		FINE_BUT("\"writes_wait\":true,"),
 		FINE_BUT("\"waits_for_fencing\":true,"),
 		FINE_BUT("\"verified\":{\"regions\":128,\"differing\":1},"),

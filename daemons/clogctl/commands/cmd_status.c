@@ -6,6 +6,7 @@
 #include "daemons/clogctl/print/status_table.h"
 #include "daemons/clogctl/print/terminal.h"
 #include "daemons/clogctl/print/trouble.h"
+#include "daemons/shared/client/status_aliases.h"
 
 enum { OPTION_JSON = 256, OPTION_DIGESTS, OPTION_COUNTERS };
 
@@ -21,6 +22,17 @@ static int exit_status_of(const struct status *status)
 	return status_severity(status) == SEVERITY_FINE ? CTL_FINE : CTL_ATTENTION;
 }
 
+/* Parsed anew, because status_parse() adds members of its own. */
+static void print_without_aliases(const char *text)
+{
+	struct json_object *status = json_tokener_parse(text);
+
+	status_aliases_remove(status);
+	puts(json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN |
+							    JSON_C_TO_STRING_NOSLASHESCAPE));
+	json_object_put(status);
+}
+
 static int print_json(bool digests)
 {
 	struct answer answer;
@@ -32,7 +44,7 @@ static int print_json(bool digests)
 		return command_fail_ask(error);
 	error = status_parse(answer.text, &status);
 	if (!error)
-		printf("%s\n", answer.text);
+		print_without_aliases(answer.text);
 	free(answer.text);
 	if (error)
 		return command_fail_ask(error);
@@ -45,9 +57,7 @@ static int print_text(const struct command *command, char **words, int count, bo
 {
 	struct status_look look = {.colour = terminal_has_colour(), .width = terminal_width()};
 	struct status status;
-	/* Programs that read from a pipe expect them. */
-	bool is_whole = count && (counters || !look.width);
-	int failed = command_ask_logs(command, is_whole ? COMMAND_WHOLE : COMMAND_BRIEF, words,
+	int failed = command_ask_logs(command, counters ? COMMAND_WHOLE : COMMAND_BRIEF, words,
 				      count, &status);
 	int exit_status;
 
@@ -55,7 +65,6 @@ static int print_text(const struct command *command, char **words, int count, bo
 		return failed;
 	if (!count) {
 		status_print(&status, &look, stdout);
-		/* Programs that read the table of a healthy cluster expect nothing below it. */
 		(void)fflush(stdout);
 		status_print_warnings(&status.node, &look, stderr);
 	}
@@ -103,8 +112,7 @@ const struct command status_command = {
 		"cluster uses, and below them what needs attention, with the remedy. With\n"
 		"names: everything known about these mirrors, such as the state of each disk,\n"
 		"why one is frozen or failed, what is left to resync, what a crash of a node\n"
-		"would cost now, and which protection is missing. A pipe gets other columns than\n"
-		"a terminal, and always the counters.\n"
+		"would cost now, and which protection is missing.\n"
 		"\n"
 		"  --counters  with names: also count requests and writes to the log\n"
 		"  --json      everything, for programs\n"

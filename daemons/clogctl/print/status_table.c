@@ -11,34 +11,18 @@
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/trouble.h"
 
-#define CELL_SIZE      512 /* a path fits */
-#define UUID_TAIL      32
-#define INDENT         4 /* of a note's further lines */
-#define RECOVERING_MAX 3 /* regions named in a cell */
+#define CELL_SIZE 512 /* a path fits */
+#define UUID_TAIL 32
+#define INDENT    4 /* of a note's further lines */
 
-/* For a pipe. Programs depend on these. */
 enum column {
 	COLUMN_NAME,
-	COLUMN_TYPE,
-	COLUMN_STATE,
-	COLUMN_SYNC,
+	COLUMN_SIZE,
+	COLUMN_HEALTH,
+	COLUMN_LEGS,
+	COLUMN_PROGRESS,
 	COLUMN_NODES,
-	COLUMN_WRITER,
-	COLUMN_RECOVERY,
-	COLUMN_DEVICE,
-	COLUMN_DISKS,
 	COLUMNS,
-};
-
-/* For a terminal. */
-enum {
-	OVERVIEW_NAME,
-	OVERVIEW_SIZE,
-	OVERVIEW_HEALTH,
-	OVERVIEW_LEGS,
-	OVERVIEW_PROGRESS,
-	OVERVIEW_NODES,
-	OVERVIEW_COLUMNS,
 };
 
 struct row {
@@ -56,56 +40,6 @@ static void fill_name(char *cell, const struct log_status *log)
 		text_append(cell, CELL_SIZE, "%s", log->title);
 	else
 		text_append(cell, CELL_SIZE, "%s%s", tail > log->uuid ? "..." : "", tail);
-}
-
-static void fill_recovery(char *cell, const struct log_status *log)
-{
-	size_t count = log->recovering.count;
-	char left[TEXT_NUMBER];
-
-	for (size_t i = 0; i < count && i < RECOVERING_MAX; i++)
-		text_append(cell, CELL_SIZE, "%s%" PRIu64 "@%" PRIu64, i ? "," : "",
-			    log->recovering.entries[i].regions, log->recovering.entries[i].node);
-	if (count > RECOVERING_MAX)
-		text_append(cell, CELL_SIZE, ",+%zu", count - RECOVERING_MAX);
-	if (log->resync_rate) {
-		text_duration(left, sizeof(left), log_seconds_left(log, log->resync_rate));
-		text_append(cell, CELL_SIZE, "%s%s left", *cell ? ", " : "", left);
-	}
-	if (log->waits_for_fencing && strcmp(log->state, "frozen") != 0)
-		text_append(cell, CELL_SIZE, "%swaits for fencing", *cell ? "; " : "");
-	if (!*cell)
-		text_append(cell, CELL_SIZE, "-");
-}
-
-static void fill_device(char *cell, const struct log_status *log)
-{
-	if (*log->device)
-		text_append(cell, CELL_SIZE, "%s %s", log_device_name(log),
-			    log->device_is_dead ? "DEAD" : "alive");
-	else
-		text_append(cell, CELL_SIZE, "%s", log->log_in_memory ? "failed" : "-");
-}
-
-static void fill_row(struct row *row, const struct log_status *log)
-{
-	memset(row, 0, sizeof(*row));
-	row->severity = log_severity(log);
-	fill_name(row->cells[COLUMN_NAME], log);
-	text_append(row->cells[COLUMN_TYPE], CELL_SIZE, "%s", *log->type ? log->type : "-");
-	text_append(row->cells[COLUMN_STATE], CELL_SIZE, "%s", log->state);
-	if (log_lacks_leg(log))
-		text_append(row->cells[COLUMN_SYNC], CELL_SIZE, "degraded");
-	else
-		text_percent(row->cells[COLUMN_SYNC], CELL_SIZE, log->in_sync, log->regions);
-	text_ids(row->cells[COLUMN_NODES], CELL_SIZE, &log->attached);
-	if (log->writer)
-		text_append(row->cells[COLUMN_WRITER], CELL_SIZE, "%" PRIu64, log->writer);
-	else
-		text_append(row->cells[COLUMN_WRITER], CELL_SIZE, "-");
-	fill_recovery(row->cells[COLUMN_RECOVERY], log);
-	fill_device(row->cells[COLUMN_DEVICE], log);
-	text_append(row->cells[COLUMN_DISKS], CELL_SIZE, "%s", legs_text_summary(log));
 }
 
 /* The gravest thing that is true of the mirror. The notes below the table explain it. */
@@ -162,29 +96,25 @@ static void fill_progress(char *cell, const struct log_status *log)
 	}
 }
 
-static void fill_overview(struct row *row, const struct log_status *log)
+static void fill_row(struct row *row, const struct log_status *log)
 {
 	memset(row, 0, sizeof(*row));
 	row->severity = log_severity(log);
-	fill_name(row->cells[OVERVIEW_NAME], log);
+	fill_name(row->cells[COLUMN_NAME], log);
 	if (log->regions)
-		text_bytes(row->cells[OVERVIEW_SIZE], CELL_SIZE,
+		text_bytes(row->cells[COLUMN_SIZE], CELL_SIZE,
 			   (log->regions - log->reserved_regions) * log->region_bytes);
 	else
-		text_append(row->cells[OVERVIEW_SIZE], CELL_SIZE, "-");
-	text_append(row->cells[OVERVIEW_HEALTH], CELL_SIZE, "%s", health_of(log));
-	fill_legs(row->cells[OVERVIEW_LEGS], log);
-	fill_progress(row->cells[OVERVIEW_PROGRESS], log);
-	text_ids(row->cells[OVERVIEW_NODES], CELL_SIZE, &log->attached);
+		text_append(row->cells[COLUMN_SIZE], CELL_SIZE, "-");
+	text_append(row->cells[COLUMN_HEALTH], CELL_SIZE, "%s", health_of(log));
+	fill_legs(row->cells[COLUMN_LEGS], log);
+	fill_progress(row->cells[COLUMN_PROGRESS], log);
+	text_ids(row->cells[COLUMN_NODES], CELL_SIZE, &log->attached);
 }
 
 /* --- the page --- */
 
 static const struct row titles = {
-	.cells = {"NAME", "TYPE", "STATE", "SYNC", "NODES", "WRITER", "RESYNCING", "LOG DEVICE",
-		  "DISKS"},
-};
-static const struct row overview_titles = {
 	.cells = {"NAME", "SIZE", "HEALTH", "LEGS", "PROGRESS", "NODES"},
 };
 
@@ -206,35 +136,29 @@ static const char *paint(enum severity severity)
 static void print_row(const struct row *row, const int *widths, const struct status_look *look,
 		      FILE *out)
 {
-	int count = look->width ? OVERVIEW_COLUMNS : COLUMNS;
-
-	for (int i = 0; i < count; i++) {
-		bool painted =
-			look->colour && row->severity != SEVERITY_FINE && i == OVERVIEW_HEALTH;
+	for (int i = 0; i < COLUMNS; i++) {
+		bool painted = look->colour && row->severity != SEVERITY_FINE && i == COLUMN_HEALTH;
 
 		fputs(painted ? paint(row->severity) : "", out);
 		/* Nothing trails the last column. */
-		text_pad(out, row->cells[i], i == count - 1 ? 0 : widths[i]);
-		fprintf(out, "%s%s", painted ? TEXT_PLAIN : "", i == count - 1 ? "\n" : "  ");
+		text_pad(out, row->cells[i], i == COLUMNS - 1 ? 0 : widths[i]);
+		fprintf(out, "%s%s", painted ? TEXT_PLAIN : "", i == COLUMNS - 1 ? "\n" : "  ");
 	}
 }
 
 static void print_table(const struct status *status, const struct status_look *look, FILE *out)
 {
-	void (*fill)(struct row *, const struct log_status *) =
-		look->width ? fill_overview : fill_row;
-	const struct row *head = look->width ? &overview_titles : &titles;
 	int widths[COLUMNS] = {0};
 	struct row row;
 
-	widen(widths, head);
+	widen(widths, &titles);
 	for (size_t i = 0; i < status->log_count; i++) {
-		fill(&row, &status->logs[i]);
+		fill_row(&row, &status->logs[i]);
 		widen(widths, &row);
 	}
-	print_row(head, widths, look, out);
+	print_row(&titles, widths, look, out);
 	for (size_t i = 0; i < status->log_count; i++) {
-		fill(&row, &status->logs[i]);
+		fill_row(&row, &status->logs[i]);
 		print_row(&row, widths, look, out);
 	}
 }
@@ -388,7 +312,7 @@ void status_print(const struct status *status, const struct status_look *look, F
 	if (status->log_count)
 		print_table(status, look, out);
 	else
-		fputs(look->width ? "no mirrors\n" : "no logs\n", out);
+		fputs("no mirrors\n", out);
 	print_notes(status, look, out);
 	print_node_notes(status, look, out);
 	print_attempts(&status->node, look, out);

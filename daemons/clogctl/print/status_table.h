@@ -25,10 +25,7 @@ struct status_look {
 
 /* A line for the node. */
 void status_print_node(const struct status *status, bool colour, FILE *out);
-/*
- * The node, a line for each log, and a line for each thing that somebody has to act on. A terminal gets an overview,
- * and a pipe the columns that programs depend on.
- */
+/* The node, a line for each log, and a line for each thing that somebody has to act on. */
 void status_print(const struct status *status, const struct status_look *look, FILE *out);
 /* What is unsafe in Corosync's configuration. It does not change the exit status. */
 void status_print_warnings(const struct node_status *node, const struct status_look *look,

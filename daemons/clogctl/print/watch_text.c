@@ -214,7 +214,7 @@ void watch_print_page(const struct watch_page *page, const struct status *status
 
 	status_print_node(status, page->colour, out);
 	if (!status->log_count) {
-		fputs("no logs\n", out);
+		fputs("no mirrors\n", out);
 		return;
 	}
 	fprintf(out, "\n%-*s  %-9s %-*s %12s %11s %6s %5s\n", name_width, "NAME", "STATE",

@@ -8,6 +8,7 @@
 #include "common/kernel_release.h"
 #include "daemons/clogd/control/json_add.h"
 #include "daemons/clogd/devices/hazards.h"
+#include "daemons/shared/client/status_aliases.h"
 #include "daemons/shared/start/labelled_expected.h"
 
 /* As a string: a JSON number would lose bits in most readers. */
@@ -407,18 +408,6 @@ static void add_state(struct json_object *object, const struct engine_log_status
 				: log->reason);
 }
 
-/* Names that programs have read since the first release; add_log() has the better ones. */
-static void add_former_names(struct json_object *object, const struct engine_log_status *log)
-{
-	json_add_ids(object, "attached", log->attached, log->attached_count);
-	json_add_number(object, "writer", log->writer);
-	json_add_number(object, "changeovers", log->changeovers);
-	json_add_number(object, "devices_id", log->devices_id);
-	json_add(object, "recovering", make_recovering(log));
-	json_add_ids(object, "lost", log->lost, log->lost_count);
-	json_add_ids(object, "unheard", log->unheard, log->unheard_count);
-}
-
 static uint64_t suspended_s(const struct engine_log_status *log, const struct uuidmap *troubles)
 {
 	const struct mirror_trouble *trouble = troubles ? uuidmap_find(troubles, log->uuid) : NULL;
@@ -486,7 +475,7 @@ static void add_log(void *context, const struct engine_log_status *log)
 		json_add(object, "lost_sectors", make_sectors(log->lost_sectors));
 	if (log->comparison)
 		json_add(object, "verified", make_verified(log->comparison));
-	add_former_names(object, log);
+	status_aliases_add(object);
 	if (visit->sources->detail == STATUS_DIGESTS)
 		add_digest(object, engine_log_digest(visit->sources->engine, log->uuid));
 	if (visit->sources->detail != STATUS_BRIEF)
