@@ -36,6 +36,15 @@ make %{?_smp_mflags}
 %install
 make install DESTDIR=%{buildroot}
 
+%triggerprein -- clogd < 1.0
+# A restarted daemon could not join the others, so writes to active mirrors would wait.
+if grep -Eqsx 'clogd|cmirrord' /proc/[0-9]*/comm ||
+	dmsetup table --target mirror 2>/dev/null | grep -Eq ' mirror (userspace|clogd) '; then
+	echo "clogd is not upgraded: a version before 1.0 is in use, and cannot run beside this one." >&2
+	echo "Stop the mirrors and clogd on all nodes, then upgrade all nodes." >&2
+	exit 1
+fi
+
 %post
 [ ! -d /run/systemd/system ] || systemctl daemon-reload
 # The first installation.
