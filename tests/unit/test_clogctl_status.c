@@ -629,10 +629,10 @@ static void the_last_comparison_is_told_with_its_node(void **state)
 					  "\"verified\":{\"node\":1,\"ended\":0,\"regions\":9,"
 					  "\"differing\":1},")),
 		 "not all regions yet, by node 1: 1 region differs, "},
-		/* An older daemon tells of its own only. */
-		{SAMPLE_STATUS(SAMPLE_LOG("old", "u", "active", "", 128,
-					  "\"verified\":{\"ended\":1700000000,\"regions\":128},")),
-		 "2023-11-14 22:13: the legs are equal\n"},
+		{SAMPLE_STATUS(SAMPLE_LOG("equal", "u", "active", "", 128,
+					  "\"verified\":{\"node\":2,\"ended\":1700000000,"
+					  "\"regions\":128},")),
+		 "2023-11-14 22:13, by node 2: the legs are equal\n"},
 	};
 
 	(void)state;

@@ -14,6 +14,8 @@
 #include "daemons/clogd/control/map_json.h"
 #include "daemons/clogd/control/status_json.h"
 #include "daemons/clogd/control/verified.h"
+#include "daemons/shared/client/json_read.h"
+#include "daemons/shared/client/status_aliases.h"
 #include "tests/lib/engine_harness.h"
 
 #define DISK "131072 clustered-disk " HARNESS_DEVICE " 1024 nosync"
@@ -105,6 +107,33 @@ static void a_restarted_daemon_says_why_the_mirror_is_suspended(void **state)
 	assert_non_null(strstr(status.logs[0].reason, "suspended until it has their table"));
 	status_free(&status);
 	harness_free(harness);
+}
+
+static void only_the_socket_has_the_names_that_1_0_reads(void **state)
+{
+	static const char *const names[][2] = {
+		{"attached", "active_on"},    {"writer", "log_writer"},
+		{"devices_id", "device_set"}, {"recovering", "resyncing"},
+		{"lost", "unfenced"},         {"unheard", "unknown_writes"},
+	};
+	struct harness *harness = harness_new_active(2, LUID, DISK);
+	char *text = write_status(harness_node(harness, 1)->engine, STATUS_BRIEF);
+	struct json_object *status = json_tokener_parse(text);
+	struct json_object *log = json_at(json_member(status, "logs"), 0);
+
+	(void)state;
+	assert_int_equal(json_length(json_member(log, "attached")), 2);
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+		assert_true(json_object_equal(json_member(log, names[i][0]),
+					      json_member(log, names[i][1])));
+	status_aliases_remove(status);
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		assert_null(json_member(log, names[i][0]));
+		assert_non_null(json_member(log, names[i][1]));
+	}
+	json_object_put(status);
+	free(text);
+	harness_end(harness);
 }
 
 static void a_node_comes_back_as_written(void **state)
@@ -462,6 +491,7 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_restarted_daemon_says_why_the_mirror_is_suspended),
+		cmocka_unit_test(only_the_socket_has_the_names_that_1_0_reads),
 		cmocka_unit_test(a_node_comes_back_as_written),
 		cmocka_unit_test(a_restarted_daemon_waits_for_its_kernel),
 		cmocka_unit_test(a_log_comes_back_as_written),

@@ -43,7 +43,7 @@ struct counter_list {
 
 /* The last comparison of the legs; regions are 0 where there was none. */
 struct verified_status {
-	uint64_t node;    /* that made it; 0: this one, whose daemon is an older one */
+	uint64_t node;    /* that made it */
 	uint64_t ended_s; /* of the last one that read all regions, Unix time; 0: none has */
 	uint64_t regions;
 	uint64_t differing;

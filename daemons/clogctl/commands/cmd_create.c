@@ -319,11 +319,7 @@ static void make_record(const struct creation *creation, struct label_record *re
 		memcpy(record->members[i].id,
 		       is_kept(creation, i) ? header->hardware_id : header->id, DISK_ID_SIZE);
 	}
-	if (creation->node.keeps_logs_on_legs)
-		label_make_stand_in(record->uuid, record->members[LEGS_LOG_PLACE].id);
-	else
-		text_append(record->members[LEGS_LOG_PLACE].id, DISK_ID_SIZE, "%s" LABEL_LOG_SUFFIX,
-			    creation->headers[request->keeps_data].id);
+	label_make_stand_in(record->uuid, record->members[LEGS_LOG_PLACE].id);
 	(void)label_set_option(record, LABELLED_RESERVE, creation->plan.reserved_sectors > 0);
 	(void)label_set_option(record, LABELLED_UNFINISHED, true);
 }
@@ -344,7 +340,7 @@ static int zero_disks(const struct creation *creation)
 		memcpy(zeroing.disks[i].id, creation->headers[i].id, DISK_ID_SIZE);
 		zeroing.disks[i].is_spare = i >= request->count - request->spare_count;
 	}
-	result = creation->node.keeps_logs_on_legs ? zeroing_run(&zeroing) : ZEROING_UNABLE;
+	result = zeroing_run(&zeroing);
 	/* The first disk will be copied, so the mirror would show what that has had. */
 	if (result == ZEROING_UNABLE && !request->disks[0].contents.is_empty) {
 		zeroing.count = 1;

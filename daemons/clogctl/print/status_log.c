@@ -329,9 +329,7 @@ static void print_verified(const struct log_status *log, const struct page *page
 		(void)strftime(text, sizeof(text), "%Y-%m-%d %H:%M", &parts);
 	else
 		text_append(text, sizeof(text), "not all regions yet");
-	if (verified->node)
-		text_append(text, sizeof(text), ", by node %" PRIu64, verified->node);
-	text_append(text, sizeof(text), ": ");
+	text_append(text, sizeof(text), ", by node %" PRIu64 ": ", verified->node);
 	if (verified->differing || verified->unproven || verified->unreadable)
 		text_append(text, sizeof(text),
 			    "%" PRIu64 " region%s, %" PRIu64 " not proven, %" PRIu64 " unreadable",

@@ -156,11 +156,10 @@ static void say_sizes(const struct log_status *log, struct trouble *trouble)
 static void say_difference(const struct log_status *log, struct trouble *trouble)
 {
 	text_append(trouble->text, sizeof(trouble->text),
-		    "the legs differ in %" PRIu64 " region%s, as 'clogctl verify' found",
-		    log->verified.differing, log->verified.differing == 1 ? "" : "s");
-	if (log->verified.node)
-		text_append(trouble->text, sizeof(trouble->text), " on node %" PRIu64,
-			    log->verified.node);
+		    "the legs differ in %" PRIu64
+		    " region%s, as 'clogctl verify' found on node %" PRIu64,
+		    log->verified.differing, log->verified.differing == 1 ? "" : "s",
+		    log->verified.node);
 	if (log_legs_in_use(log) > 2)
 		text_append(trouble->text, sizeof(trouble->text),
 			    "; 'clogctl verify --copy %s' keeps what most legs have", log->title);

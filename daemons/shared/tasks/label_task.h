@@ -16,7 +16,7 @@
 
 struct label_task_check {
 	char name[LABEL_NAME_SIZE];
-	char claim[ULOG_UUID_SIZE]; /* the UUID for name_claim_check() */
+	char claim[ULOG_UUID_SIZE]; /* the UUID for name_claim_check(); "": none is made */
 	struct label_task_disk {
 		struct new_disk disk;
 		bool is_kept; /* it keeps its data, and gets no token */
