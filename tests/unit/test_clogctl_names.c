@@ -89,16 +89,19 @@ static void columns_stand_below_each_other(void **state)
 
 	(void)state;
 	for (int i = 0; i < 2; i++) {
+		const char *cell = i ? "active" : "healthy";
+		const char *title = i ? "STATE" : "HEALTH";
+
 		printed_begin(&printed);
 		if (i)
 			watch_print_page(&page, &status, rates, printed.out);
 		else
 			status_print(&status, &plain, printed.out);
 		printed_end(&printed);
-		assert_int_equal(column_of(printed.text, "gr\303\274n", "active"),
-				 column_of(printed.text, "NAME", "STATE"));
-		assert_int_equal(column_of(printed.text, "\346\227\245", "active"),
-				 column_of(printed.text, "NAME", "STATE"));
+		assert_int_equal(column_of(printed.text, "gr\303\274n", cell),
+				 column_of(printed.text, "NAME", title));
+		assert_int_equal(column_of(printed.text, "\346\227\245", cell),
+				 column_of(printed.text, "NAME", title));
 		free(printed.text);
 	}
 	rates_free(rates);
