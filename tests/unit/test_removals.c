@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "daemons/clogd/runtime/removals.h"
+#include "daemons/clogd/runtime/loop/removals.h"
 
 #define START_MS 1000
 

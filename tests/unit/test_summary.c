@@ -6,7 +6,7 @@
 
 #include "cluster/state/record/mirror_record.h"
 #include "daemons/clogd/devices/device.h"
-#include "daemons/clogd/runtime/summary.h"
+#include "daemons/clogd/runtime/loop/summary.h"
 #include "tests/lib/engine_harness.h"
 
 #define CORE "131072 clustered-core 1024 nosync devices:7"

@@ -80,7 +80,7 @@ struct helper_legs {
 
 /*
  * How a look ends if only clogd's internal devices are left. HELPER_LEG_ERRORS removes them. A look must not: the removal would
- * wait for its end (runtime/removals.h).
+ * wait for its end (runtime/loop/removals.h).
  */
 #define HELPER_ABANDONED (-ENOLINK)
 

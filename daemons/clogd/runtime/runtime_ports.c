@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the engine asks for, and where it goes. Nothing here calls back into the engine. */
+#include "daemons/clogd/runtime/runtime_ports.h"
+
 #include "daemons/clogd/devices/dm_events.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/commands_link.h"
-#include "daemons/clogd/runtime/legs_link.h"
-#include "daemons/clogd/runtime/lifecycle.h"
-#include "daemons/clogd/runtime/pacemaker_link.h"
-#include "daemons/clogd/runtime/proposals.h"
+#include "daemons/clogd/runtime/links/commands_link.h"
+#include "daemons/clogd/runtime/links/legs_link.h"
+#include "daemons/clogd/runtime/links/pacemaker_link.h"
+#include "daemons/clogd/runtime/links/proposals.h"
+#include "daemons/clogd/runtime/links/saved_link.h"
+#include "daemons/clogd/runtime/loop/lifecycle.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/clogd/runtime/runtime.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
-#include "daemons/clogd/runtime/saved_link.h"
+#include "daemons/clogd/runtime/verbs/verbs.h"
 #include "daemons/clogd/store/run_state.h"
 
 static void send_reply(void *context, const struct ulog_reply *reply)

@@ -19,7 +19,7 @@ void labelled_read_cluster(struct label_cluster *cluster);
 /* Waits a while for a daemon that has just started to join the cluster and to have quorum. Returns the exit status. */
 int labelled_await_daemon(struct reporter reporter, struct labelled_node *node);
 
-/* The request "label" of clogd/runtime/verbs.h. False: the daemon has not carried it out. */
+/* The request "label" of clogd/runtime/verbs/verbs.h. False: the daemon has not carried it out. */
 bool labelled_tell_daemon(const char *action, const char *uuid);
 /* This node forgets the mirror. */
 void labelled_forget(const char *uuid);

@@ -5,7 +5,8 @@
 
 #include "common/memory.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
+#include "daemons/clogd/runtime/verbs/verbs.h"
 
 static const char *const refusals[] = {
 	[ENGINE_OFFLINE_NO_LEG] = "the mirror has no such leg",

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/legs_link.h"
+#include "daemons/clogd/runtime/links/legs_link.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -10,11 +10,11 @@
 #include "daemons/clogd/devices/helper_actions.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
-#include "daemons/clogd/runtime/disk_names.h"
-#include "daemons/clogd/runtime/labels.h"
-#include "daemons/clogd/runtime/repairs.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
-#include "daemons/clogd/runtime/saved_link.h"
+#include "daemons/clogd/runtime/links/disk_names.h"
+#include "daemons/clogd/runtime/links/labels.h"
+#include "daemons/clogd/runtime/links/repairs.h"
+#include "daemons/clogd/runtime/links/saved_link.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/files/next_table.h"
 

@@ -6,7 +6,7 @@
 
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 
 /* --- the time --- */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/pacemaker_link.h"
+#include "daemons/clogd/runtime/links/pacemaker_link.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -11,7 +11,7 @@
 #include "common/memory.h"
 #include "daemons/clogd/process/pacemaker.h"
 #include "daemons/clogd/process/program.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 
 #define QUERY_LIMIT_MS 20000
 

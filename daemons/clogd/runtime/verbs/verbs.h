@@ -39,29 +39,11 @@
 #ifndef CLOGD_DAEMONS_VERBS_H
 #define CLOGD_DAEMONS_VERBS_H
 
-#include <qb/qbloop.h>
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include "daemons/clogd/control/status_json.h"
-
-#define VERBS_WAITING_MAX 32 /* the control socket has no more clients */
-
 struct runtime;
-
-/* Calls that wait for the names of the devices. */
-enum verbs_wanted { VERBS_STATUS, VERBS_STOP };
-struct verbs_waiting {
-	uint64_t call;
-	enum verbs_wanted wanted;
-	enum status_detail detail;
-};
-struct verbs {
-	struct verbs_waiting waiting[VERBS_WAITING_MAX];
-	size_t waiting_count;
-	qb_loop_timer_handle timer;
-};
+struct verbs_waiting;
 
 /* A request line of the control socket; `context` is the runtime. */
 void verbs_run(void *context, uint64_t call, const char *line);

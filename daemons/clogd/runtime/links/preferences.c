@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/preferences.h"
+#include "daemons/clogd/runtime/links/preferences.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "common/memory.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/files/legs_file.h"
 

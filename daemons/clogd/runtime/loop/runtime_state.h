@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Shared by the parts of the runtime: the loop, the engine's ports and the verbs of the control socket. */
-#ifndef CLOGD_DAEMONS_RUNTIME_INTERNAL_H
-#define CLOGD_DAEMONS_RUNTIME_INTERNAL_H
+#ifndef CLOGD_DAEMONS_RUNTIME_STATE_H
+#define CLOGD_DAEMONS_RUNTIME_STATE_H
 
 #include <qb/qbloop.h>
 
@@ -9,6 +9,7 @@
 #include "cluster/group/group.h"
 #include "daemons/clogd/control/ctl_server.h"
 #include "daemons/clogd/control/outages.h"
+#include "daemons/clogd/control/status_json.h"
 #include "daemons/clogd/devices/device.h"
 #include "daemons/clogd/devices/error_watch.h"
 #include "daemons/clogd/devices/hang_watch.h"
@@ -18,12 +19,31 @@
 #include "daemons/clogd/logio/blockio.h"
 #include "daemons/clogd/process/turn.h"
 #include "daemons/clogd/process/workers.h"
-#include "daemons/clogd/runtime/limits_link.h"
-#include "daemons/clogd/runtime/removals.h"
-#include "daemons/clogd/runtime/standby.h"
-#include "daemons/clogd/runtime/verbs.h"
+#include "daemons/clogd/runtime/loop/removals.h"
+#include "daemons/clogd/runtime/loop/standby.h"
 #include "daemons/clogd/settings/options.h"
 #include "daemons/shared/clock.h"
+
+#define VERBS_WAITING_MAX 32 /* the control socket has no more clients */
+
+/* Calls that wait for the names of the devices. */
+enum verbs_wanted { VERBS_STATUS, VERBS_STOP };
+struct verbs_waiting {
+	uint64_t call;
+	enum verbs_wanted wanted;
+	enum status_detail detail;
+};
+struct verbs {
+	struct verbs_waiting waiting[VERBS_WAITING_MAX];
+	size_t waiting_count;
+	qb_loop_timer_handle timer;
+};
+
+struct limits_link {
+	struct limits_watch *watch; /* owned */
+	bool had_event;             /* of device-mapper, which a timer will follow with a check */
+	int swaps; /* /proc/swaps, to be polled for changes; -1: the kernel has no swap */
+};
 
 struct runtime {
 	const struct options *options;
@@ -93,8 +113,5 @@ uint64_t runtime_now_ms(struct runtime *runtime);
 /* After each batch of inputs to the engine, in the loop: starts what it asked for, and sets the timer. */
 void runtime_after_input(struct runtime *runtime);
 void runtime_end_loop(struct runtime *runtime, int exit_status);
-
-/* runtime_ports.c: the engine's ports and the callbacks of `removals`, with this runtime as their context. */
-void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports);
 
 #endif

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The helper and clogctl need the legs and disks at once, so these are also published in /run/clogd. */
-#include "daemons/clogd/runtime/saved_link.h"
+#include "daemons/clogd/runtime/links/saved_link.h"
 
 #include <string.h>
 
 #include "daemons/clogd/control/verified.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/disk_names.h"
-#include "daemons/clogd/runtime/labels.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/links/disk_names.h"
+#include "daemons/clogd/runtime/links/labels.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/clogd/store/run_state.h"
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/verbs.h"
-#include "daemons/clogd/runtime/labels.h"
+#include "daemons/clogd/runtime/verbs/verbs.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -15,9 +14,10 @@
 #include "daemons/clogd/control/map_json.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
-#include "daemons/clogd/runtime/preferences.h"
-#include "daemons/clogd/runtime/proposals.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/links/labels.h"
+#include "daemons/clogd/runtime/links/preferences.h"
+#include "daemons/clogd/runtime/links/proposals.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 
 __attribute__((format(printf, 4, 5))) static void answer(struct runtime *runtime, uint64_t call,
 							 enum ctl_status status, const char *format,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/commands_link.h"
+#include "daemons/clogd/runtime/links/commands_link.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/pacemaker.h"
 #include "daemons/clogd/process/program.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/shared/client/json_read.h"
 #include "daemons/shared/tasks/fence_task.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/repairs.h"
+#include "daemons/clogd/runtime/links/repairs.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/shared/tasks/redefine_text.h"
 
 #define VOTE_MS  30000

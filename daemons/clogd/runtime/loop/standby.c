@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/standby.h"
+#include "daemons/clogd/runtime/loop/standby.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/removals.h"
+#include "daemons/clogd/runtime/loop/removals.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/proposals.h"
+#include "daemons/clogd/runtime/links/proposals.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -9,8 +9,8 @@
 #include "daemons/clogd/control/json_add.h"
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/process/process.h"
-#include "daemons/clogd/runtime/commands_link.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/links/commands_link.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/shared/files/next_table.h"
 #include "daemons/shared/files/proposal_line.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/lifecycle.h"
+#include "daemons/clogd/runtime/loop/lifecycle.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -7,8 +7,8 @@
 
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/process/process.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
-#include "daemons/clogd/runtime/supervision.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
+#include "daemons/clogd/runtime/loop/supervision.h"
 
 #define SECOND_NS     1000000000ULL
 #define READY_WAIT_NS (10 * SECOND_NS)

@@ -3,15 +3,8 @@
 #ifndef CLOGD_DAEMONS_LIMITS_LINK_H
 #define CLOGD_DAEMONS_LIMITS_LINK_H
 
-#include <stdbool.h>
-
+struct limits_link;
 struct runtime;
-
-struct limits_link {
-	struct limits_watch *watch; /* owned */
-	bool had_event;             /* of device-mapper, which a timer will follow with a check */
-	int swaps; /* /proc/swaps, to be polled for changes; -1: the kernel has no swap */
-};
 
 void limits_link_init(struct runtime *runtime);
 /* After workers_free(). */

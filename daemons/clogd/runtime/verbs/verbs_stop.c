@@ -5,8 +5,9 @@
 #include "common/bytes.h"
 #include "common/memory.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/lifecycle.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/lifecycle.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
+#include "daemons/clogd/runtime/verbs/verbs.h"
 
 #define FETCH_NS (500ULL * 1000 * 1000) /* for the client to fetch its answer */
 

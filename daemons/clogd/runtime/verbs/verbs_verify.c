@@ -8,7 +8,8 @@
 #include "common/memory.h"
 #include "common/regionset.h"
 #include "daemons/clogd/control/verified.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
+#include "daemons/clogd/runtime/verbs/verbs.h"
 
 static void answer(struct runtime *runtime, uint64_t call, enum ctl_status status, const char *text)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/troubles.h"
+#include "daemons/clogd/runtime/links/troubles.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 #include "common/text_append.h"
 #include "daemons/clogd/control/status_json.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/shared/start/labelled_expected.h"
 
 #define PERIOD_NS (5ULL * 1000 * 1000 * 1000)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/limits_link.h"
+#include "daemons/clogd/runtime/links/limits_link.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -7,7 +7,7 @@
 
 #include "daemons/clogd/devices/limits_watch.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 
 #define PERIOD_NS (1000ULL * 1000 * 1000)
 /* Events come in bursts while the legs change, and writes wait for that. */

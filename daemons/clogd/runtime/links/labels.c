@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/labels.h"
+#include "daemons/clogd/runtime/links/labels.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -7,8 +7,8 @@
 #include "cluster/state/label/label_generations.h"
 #include "common/memory.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/preferences.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/links/preferences.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/paths.h"

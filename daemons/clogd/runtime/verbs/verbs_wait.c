@@ -9,8 +9,9 @@
 #include "daemons/clogd/control/status_json.h"
 #include "daemons/clogd/devices/limits_watch.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
-#include "daemons/clogd/runtime/troubles.h"
+#include "daemons/clogd/runtime/links/troubles.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
+#include "daemons/clogd/runtime/verbs/verbs.h"
 
 #define NAMES_WAIT_NS (2000ULL * 1000 * 1000)
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/hangs_link.h"
+#include "daemons/clogd/runtime/links/hangs_link.h"
 
 #include <string.h>
 
 #include "daemons/clogd/control/status_json.h"
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
 
 static uint8_t place_among(const struct leg_devices *devices, const char *device)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/supervision.h"
+#include "daemons/clogd/runtime/loop/supervision.h"
 
 #include <errno.h>
 #include <stddef.h>
@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "daemons/clogd/process/log.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
-#include "daemons/clogd/runtime/summary.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
+#include "daemons/clogd/runtime/loop/summary.h"
 
 #define PERIOD_NS (2ULL * 1000 * 1000 * 1000)
 

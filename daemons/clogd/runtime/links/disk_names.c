@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/clogd/runtime/disk_names.h"
+#include "daemons/clogd/runtime/links/disk_names.h"
 
 #include <string.h>
 

@@ -5,7 +5,8 @@
 
 #include "common/memory.h"
 #include "daemons/clogd/control/json_add.h"
-#include "daemons/clogd/runtime/runtime_internal.h"
+#include "daemons/clogd/runtime/loop/runtime_state.h"
+#include "daemons/clogd/runtime/verbs/verbs.h"
 
 static char *make_answer(const struct engine_start *start)
 {
