@@ -234,7 +234,7 @@ static void metrics_have_the_values_of_the_status(void **state)
 	(void)state;
 	assert_says(text, "clogd_build_info{version=\"0.1.0\",protocol=\"1\",node=\"2\"} 1\n");
 	assert_says(text, "\nclogd_uptime_seconds 4000\n");
-	assert_says(text, "\nclogd_hold_seconds 5.000\n");
+	assert_says(text, "\nclogd_retention_seconds 5.000\n");
 	assert_says(text, "\nclogd_kernel_requests_total 17\n");
 	assert_says(text,
 		    "clogd_log_marked_regions{log=\"marked\",uuid=\"LVM-abcmarked\",node=\"3\"} "
@@ -245,7 +245,7 @@ static void metrics_have_the_values_of_the_status(void **state)
 		    "clogd_log_state{log=\"frozen\",uuid=\"LVM-abcfrozen\",state=\"active\"} 0\n");
 	assert_says(text, "clogd_log_unsynced_bytes{log=\"lost\",uuid=\"LVM-xyzlost\"} 4194304\n");
 	assert_says(text, "clogd_log_in_sync_ratio{log=\"lost\",uuid=\"LVM-xyzlost\"} 0.9375\n");
-	assert_says(text, "clogd_log_lost_nodes{log=\"lost\",uuid=\"LVM-xyzlost\"} 1\n");
+	assert_says(text, "clogd_log_unfenced_nodes{log=\"lost\",uuid=\"LVM-xyzlost\"} 1\n");
 	assert_says(text, "clogd_log_resync_limit_bytes_per_second{log=\"copying\",uuid=\"LVM-"
 			  "abccopying\"} 104857600\n");
 	assert_says(text, "clogd_log_device_healthy{log=\"lost\",uuid=\"LVM-xyzlost\"} 1\n");

@@ -44,7 +44,7 @@ static const char *find_obstacle(const struct mirror_line *line, struct label_re
 		return "its table has no device-set number, as 'clogctl table --devices-id' gives "
 		       "it";
 	if (!label_file_follow_daemon(record))
-		return "clogd does not know its disks yet: all nodes must run this version";
+		return "clogd does not know its disks yet: try again when all nodes have joined";
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (mirror_shape_places(&record->shape) & (1U << place) &&
 		    !*record->members[place].id)

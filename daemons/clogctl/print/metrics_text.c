@@ -88,17 +88,16 @@ static void print_build(const struct node_status *node, FILE *out)
 }
 
 /* The settings `window` and `hold`. */
-static void print_retained(const char *regions, const char *seconds, const struct node_status *node,
-			   FILE *out)
+static void print_retained(const struct node_status *node, FILE *out)
 {
-	struct family family = {seconds, "gauge", "seconds",
+	struct family family = {"retention_seconds", "gauge", "seconds",
 				"How long a region stays dirty after its last write."};
 
-	print_node_gauge(regions, "regions",
+	print_node_gauge("retained_max_regions", "regions",
 			 "Regions per log that stay dirty after their last write, at most.",
 			 node->window_regions, out);
 	print_family(&family, out);
-	fprintf(out, PREFIX "%s %" PRIu64 ".%03" PRIu64 "\n", seconds, node->hold_ms / 1000,
+	fprintf(out, PREFIX "%s %" PRIu64 ".%03" PRIu64 "\n", family.name, node->hold_ms / 1000,
 		node->hold_ms % 1000);
 }
 
@@ -184,9 +183,7 @@ static void print_node(const struct status *status, FILE *out)
 	print_node_gauge("missing_mirrors", "", "Mirrors that should run on this node, and do not.",
 			 node->missing_count, out);
 	print_node_gauge("logs", "", "Logs that any node uses.", status->log_count, out);
-	print_retained("retained_max_regions", "retention_seconds", node, out);
-	/* Names since the first release. */
-	print_retained("window_regions", "hold_seconds", node, out);
+	print_retained(node, out);
 	print_node_counters(node, out);
 }
 
@@ -283,10 +280,6 @@ static uint64_t resync_limit(const struct log_status *log)
 	return log->resync_limit;
 }
 
-#define ACTIVE_HELP    "Nodes on which the mirror is active."
-#define RESYNCING_HELP "Nodes that resync regions now."
-#define UNFENCED_HELP  "Dead nodes that are not confirmed as fenced."
-
 static const struct {
 	struct family family;
 	uint64_t (*value)(const struct log_status *log);
@@ -309,8 +302,12 @@ static const struct {
 	  "Regions that this node keeps dirty after their last write."},
 	 retained,
 	 false},
-	{{"log_active_nodes", "gauge", "nodes", ACTIVE_HELP}, attached, false},
-	{{"log_resyncing_nodes", "gauge", "nodes", RESYNCING_HELP}, recovering, false},
+	{{"log_active_nodes", "gauge", "nodes", "Nodes on which the mirror is active."},
+	 attached,
+	 false},
+	{{"log_resyncing_nodes", "gauge", "nodes", "Nodes that resync regions now."},
+	 recovering,
+	 false},
 	{{"log_resync_bytes_per_second", "gauge", "bytes_per_second",
 	  "Bytes per second that all nodes together resync."},
 	 resync_rate,
@@ -319,11 +316,9 @@ static const struct {
 	  "Bytes per second that all nodes together may resync; 0: no limit."},
 	 resync_limit,
 	 false},
-	{{"log_unfenced_nodes", "gauge", "nodes", UNFENCED_HELP}, lost, false},
-	/* Names since the first release. */
-	{{"log_attached_nodes", "gauge", "nodes", ACTIVE_HELP}, attached, false},
-	{{"log_recovering_nodes", "gauge", "nodes", RESYNCING_HELP}, recovering, false},
-	{{"log_lost_nodes", "gauge", "nodes", UNFENCED_HELP}, lost, false},
+	{{"log_unfenced_nodes", "gauge", "nodes", "Dead nodes that are not confirmed as fenced."},
+	 lost,
+	 false},
 	{{"log_device_healthy", "gauge", "", "1 while the log device can be written."},
 	 health,
 	 true},

@@ -37,11 +37,6 @@ static void say_fencing(const struct log_status *log, struct trouble *trouble)
 {
 	char nodes[280];
 
-	if (!log->lost.count) {
-		text_append(trouble->text, sizeof(trouble->text),
-			    "a dead node is not confirmed as fenced, resync waits");
-		return;
-	}
 	text_nodes(nodes, sizeof(nodes), &log->lost);
 	text_append(trouble->text, sizeof(trouble->text),
 		    "dead %s not confirmed as fenced, resync waits; if fencing failed, power the "

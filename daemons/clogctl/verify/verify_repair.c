@@ -49,11 +49,11 @@ static bool may_resync(struct session *session, uint64_t region, const struct ba
 			   ". Write that sector through the mirror, and verify again",
 			   region, session->names[source], bad->first[source]);
 	else if (source == 0 && bad->legs & 1 && !session->log->repairs_sectors)
-		verify_say(session,
-			   "region %" PRIu64 " is left alone: sector %" PRIu64
-			   " of the first leg is rewritten only if all nodes run this version of "
-			   "clogd, and it handles the mirror's disks",
-			   region, bad->first[0]);
+		verify_say(
+			session,
+			"region %" PRIu64 " is left alone: sector %" PRIu64
+			" of the first leg is rewritten only if clogd handles the mirror's disks",
+			region, bad->first[0]);
 	else
 		return true;
 	return false;
