@@ -20,6 +20,7 @@ EXTRA_DIST = autogen.sh .clang-format .clang-tidy .ci .gitignore CHANGELOG.md CO
 CLEANFILES =
 FROM_TEMPLATES =
 dist_man5_MANS = man/clogd.conf.5
+dist_man7_MANS =
 dist_man8_MANS = man/clogd.8
 
 include agents/sources.am
