@@ -3,7 +3,7 @@
  * Marks that the kernel keeps. A mirror has a region marked before it writes
  * there, and clears it right after. If the daemon hears of that end some time
  * later, the next write need not ask for the mark: to the daemon, the region was
- * written all the time. docs/protocol.md, "Marks that a kernel keeps", says why
+ * written all the time. docs/design-details.md, "Marks that a kernel keeps", says why
  * this is safe.
  *
  * That is enough for a thousand regions. For more, the module borrows extents:

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Call by call beside the kernel's own logs (drivers/md/dm-log.c): a test for
- * each row of the table in docs/protocol.md, 10, named after it.
+ * each row of the table in docs/kernel.md, "Call by call", named after it.
  */
 #include "tests/unit/unit.h"
 

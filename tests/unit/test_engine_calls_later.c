@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * More rows of the table in docs/protocol.md, 10: what a live table asks, and calls of one that was replaced, or whose
+ * More rows of the table in docs/kernel.md: what a live table asks, and calls of one that was replaced, or whose
  * log or legs have failed.
  */
 #include "tests/unit/unit.h"

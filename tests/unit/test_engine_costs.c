@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What an operation costs: messages in the order, writes of the log device. Exact, and so checked (docs/protocol.md). */
+/* What an operation costs: messages in the order, writes of the log device. Exact, and so checked (docs/design-details.md). */
 #include "tests/unit/unit.h"
 
 #include "tests/lib/engine_harness.h"

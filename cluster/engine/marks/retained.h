@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The window of marks that are kept though this node's kernel does not hold
- * them: after its CLEAR, and ahead of its writes. docs/protocol.md, section 4.
+ * them: after its CLEAR, and ahead of its writes. docs/design-details.md, "The window".
  */
 #ifndef CLOGD_CLUSTER_RETAINED_H
 #define CLOGD_CLUSTER_RETAINED_H

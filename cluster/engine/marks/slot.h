@@ -2,7 +2,7 @@
 /*
  * First writes that wait for one write to the log device, and for no message: the node records its new marks in its own slot
  * (common/diskslots.h), and answers its kernel. The marks are ordered and written to the bitmap as ever, only later and many
- * at once. docs/protocol.md, section 4, says why that is safe.
+ * at once. docs/design-details.md, "Slots", says why that is safe.
  *
  * A node takes its slot when first writes follow each other, and gives it up as soon as anything else is going on. Whatever
  * the slot does not cover waits until it is settled, as without a slot.

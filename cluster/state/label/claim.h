@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A claim on a disk says that a command may be writing to that disk. A write can wait in a path's queue for any length of time,
- * so a claim has no time limit. Bytes in, values out; docs/protocol.md describes the format and its use.
+ * so a claim has no time limit. Bytes in, values out; docs/formats.md describes the format.
  *
  * Each node has its own block, so a claim that reaches the disk late cannot hide the claim of another node. The blocks are in a
  * part of the label's area that nothing else uses or checks, so such a late claim does not harm a labelled mirror either.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The label on each disk of a labelled mirror. Bytes in, values out; docs/protocol.md describes the format.
+ * The label on each disk of a labelled mirror. Bytes in, values out; docs/formats.md describes the format.
  *
  *     4 KiB, 8 KiB       two copies of the header, which says which disk of which mirror this is
  *     64 KiB             a ring of records, which say what the mirror consists of and which legs have all data

@@ -5,7 +5,7 @@
  * A message is: u32 magic, u8 version, u8 kind, u16 0, then the kind's body.
  * WIRE_OPS carries ordered operations on logs one after the other, each with a
  * u32 length before it; a receiver skips none: an operation it cannot read
- * makes the whole message malformed. docs/protocol.md says how they are used.
+ * makes the whole message malformed. docs/formats.md says how they are used.
  */
 #ifndef CLOGD_CLUSTER_WIRE_H
 #define CLOGD_CLUSTER_WIRE_H

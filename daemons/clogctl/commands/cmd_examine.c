@@ -67,7 +67,7 @@ const struct command examine_command = {
 		"belong to: for each leg whether it has all data, and where its data begins.\n"
 		"With DISK, only those disks are shown. Needs no daemon, and changes nothing.\n"
 		"\n"
-		"  --json  print JSON; clogctl(8) lists the members\n"
+		"  --json  print JSON; clogctl-json(7) lists the members\n"
 		"\n"
 		"Exit status: 0; 1 a DISK has no valid label; 2 wrong usage.\n"
 		"\n"

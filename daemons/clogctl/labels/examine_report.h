@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What "clogctl examine" finds, as the JSON that clogctl(8) describes. Its text for people is made from that as well. */
+/* What "clogctl examine" finds, as the JSON that clogctl-json(7) describes. Its text for people is made from that as well. */
 #ifndef CLOGD_CLOGCTL_EXAMINE_REPORT_H
 #define CLOGD_CLOGCTL_EXAMINE_REPORT_H
 

@@ -251,8 +251,8 @@ def examples_work_as_they_stand(lab: Lab) -> None:
     lab.each(lambda node: node.run(prepare))
     node = lab[1]
     node.start(f"exec python3 -c {shlex.quote(SYSLOG)}")
-    of_clogctl, of_clogd = [examples_of_page(page) for page in ("clogctl.8", "clogd.8")]
-    examples = examples_of_help(node) + of_clogctl + of_clogd
+    pages = ("clogctl.8", "clogctl-table.8", "clogctl-json.7", "clogd.8")
+    examples = examples_of_help(node) + [example for page in pages for example in examples_of_page(page)]
     left = {word: [example for example in examples if word in example]
             for word in ("clogd -f", "dmsetup create", "fenced 3", "clogctl stop")}
     others = [example for example in examples

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The promises (docs/protocol.md, "Invariants"), each watched by its own file. The first one that is broken ends the run,
+ * The promises (docs/design.md, "Invariants"), each watched by its own file. The first one that is broken ends the run,
  * unless a documented case excuses it (excuses.h).
  */
 #ifndef CLOGD_SIM_CHECK_H

@@ -68,7 +68,7 @@ void disks_zero_growth(struct mirror *mirror, uint32_t node, uint32_t first_regi
 
 /* The array takes a snapshot of a disk that has a label. */
 void disks_take_snapshot(struct mirror *mirror, uint32_t disk);
-/* The other legs know of a later record on that disk. Without that, nobody can notice a rollback (docs/protocol.md). */
+/* The other legs know of a later record on that disk. Without that, nobody can notice a rollback (docs/reliability.md). */
 bool disks_snapshot_is_outdated(const struct mirror *mirror);
 /* Its label and its log area are those of the snapshot again. Its data is worthless, as that of an exchanged disk (legs.h). */
 void disks_roll_back(struct mirror *mirror);

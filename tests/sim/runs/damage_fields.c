@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The offsets are those of docs/protocol.md and of the headers in common/. The backup of the label's header is not simulated. */
+/* The offsets are those of docs/formats.md and of the headers in common/. The backup of the label's header is not simulated. */
 #include "tests/sim/runs/damage_fields.h"
 
 #include <stdio.h>
