@@ -8,9 +8,11 @@ import tempfile
 import time
 from typing import Any, Callable, Sequence
 
+from .host.channel import Handle
 from .host.debian_kernel import DebianKernel
 from .host.disks import DiskLog, Disks
 from .host.errors import LabError, LabTimeout
+from .host.kernel import NODE_FILES
 from .host.network import Switch, neighbour_command
 from .host.patience import deadline
 from .host.qemu import Bus, is_emulated
@@ -54,6 +56,9 @@ class Lab:
         self.san = san
         self.attached_disks = [disk for disk in self.disks.names if not san or disk not in san.disks]
         self.switch = Switch(rundir)
+        self.fence_command = shutil.copy(os.path.join(NODE_FILES, "fence_if_off"), rundir.path)
+        self.has_fencing = False            # of daemons whose options do not say: see Scenario.run
+        self.commands: list[Handle] = []    # of the present scenario, on all nodes
         self.nodes = [Node(self, ident) for ident in range(1, nodes + 1)]
         self.arrays = [Array(san, index, nodes + 1 + index, rundir, self.disks, self.switch)
                        for index in range(len(san.arrays))] if san else []

@@ -7,7 +7,7 @@ from typing import Callable, Sequence
 
 from .cluster import Lab
 from .host.errors import LabTimeout
-from .host.patience import deadline, nap
+from .host.patience import deadline, limit, nap
 from .node import Node
 from .programs.clogd import NO_DAEMON
 from .programs.fio import FioHandle
@@ -15,6 +15,7 @@ from .programs.stripe import DEPTH, PATTERN_BASE, stripe_command
 
 AGREE_TIMEOUT_S = 20
 AGREE_POLL_S = 0.1
+LONGEST_NAP_S = 0.5
 SLOTS_REST_S = 10       # a new daemon uses no slot for so long
 SECTORS_PER_MB = 2048
 NOISE_BYTES = 16 << 20
@@ -73,7 +74,7 @@ class ClusterMirror:
         """What an administrator waits for after a daemon's restart, before the next node."""
         def is_active() -> bool:
             status = self.status(node)
-            return status["state"] == "active" and node.ident in status["attached"]
+            return status["state"] == "active" and node.ident in status["active_on"]
 
         wait_until(is_active, f"{self.name} is active on {node}", 60)
 
@@ -190,10 +191,14 @@ class Gate:
 
 def wait_until(is_so: Callable[[], bool], what: str, timeout: float = 30) -> None:
     until = deadline(timeout)
-    while not is_so():
+    while True:
+        began = time.monotonic()
+        if is_so():
+            return
         if time.monotonic() > until:
             raise LabTimeout(f"not within {timeout} s: {what}")
-        nap(AGREE_POLL_S)
+        # Looking takes processor time from what is waited for.
+        time.sleep(max(limit(AGREE_POLL_S), min(time.monotonic() - began, LONGEST_NAP_S)))
 
 
 def _status(node: Node, name: str) -> dict:
@@ -207,7 +212,7 @@ def wait_in_use(lab: Lab, name: str, idents: list[int]) -> None:
     """Until it is, on these nodes, and all in sync."""
     def is_so() -> bool:
         logs = [_status(lab[ident], name) for ident in idents]
-        return all(log.get("attached") == idents and log["in_sync"] == log["regions"] for log in logs)
+        return all(log.get("active_on") == idents and log["in_sync"] == log["regions"] for log in logs)
 
     wait_until(is_so, f"{name} in use on {idents}", START_TIMEOUT_S)
 

@@ -68,7 +68,8 @@ class LabelledMirror(ClusterMirror):
 
     def create(self, *options: str) -> "LabelledMirror":
         """Whatever the disks have."""
-        must(self.nodes[0], "create", self.name, *self.legs, "--force", "--without-fencing", *options)
+        fencing = () if self.lab.has_fencing else ("--without-fencing",)
+        must(self.nodes[0], "create", self.name, *self.legs, "--force", *fencing, *options)
         self.uuid = self.status(self.nodes[0])["uuid"]
         return self
 

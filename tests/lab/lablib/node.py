@@ -2,6 +2,7 @@
 """A node of the lab: what scenarios work with."""
 import contextlib
 import os
+import pathlib
 import shutil
 
 from .host.channel import Handle, Result
@@ -28,16 +29,27 @@ STATE_COMMANDS = ("dmsetup table", "dmsetup status", "dmsetup info -c",
                   "grep -sH . /sys/block/dm-*/inflight /sys/block/dm-*/stat", "dmesg | tail -n 200")
 LOG_LINES = 10      # of the daemon's log, among the last words
 CLEAN_TIMEOUT_S = 20
+# On a SAN the multipath devices stay. Elsewhere one program removes all, also what was open only for a device above it.
 CLEAN_COMMAND = """
 pkill -KILL -x 'fio|stripe'
-for pass in 1 2 3 4; do
-	names=$(dmsetup info -c --noheadings -o name,uuid | awk -F: -v san="$san" 'NF > 1 && !(san && $2 ~ /^mpath-/) {print $1}')
+for pass in 1 2 3 4 5 6; do
+	names=
+	while IFS=: read -r state name uuid; do
+		case $name:$san$uuid in :* | *:yesmpath-*) continue ;; esac
+		names="$names $name"
+		[ "$state" = Active ] || dmsetup resume --noudevsync --noudevrules "$name" </dev/null
+	done <<END
+$(dmsetup info -c --noheadings -o suspended,name,uuid)
+END
 	[ -z "$names" ] && break
-	for name in $names; do
-		dmsetup resume --noudevsync --noudevrules "$name"
-		dmsetup remove --noudevsync --noudevrules "$name" && rm -f "/dev/mapper/$name"
-	done
-	sleep 0.1
+	if [ "$san" ]; then
+		for name in $names; do
+			dmsetup remove --noudevsync --noudevrules "$name" && rm -f "/dev/mapper/$name"
+		done
+	else
+		dmsetup remove_all --noudevsync --noudevrules
+	fi
+	[ $pass = 1 ] || sleep 0.3
 done 2>/dev/null
 [ -z "$names" ]"""
 
@@ -51,6 +63,7 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
         self.logs = {kind: lab.rundir.file(f"{self.name}.{kind}.log") for kind in ("console", "corosync", "clogd", "san")}
         self.lasting_state = lab.rundir.file(f"{self.name}.state.d")    # on the host: see legs.lasting_state()
         shutil.rmtree(self.lasting_state, ignore_errors=True)           # an earlier lab may have had more nodes
+        self._off_file = pathlib.Path(lab.rundir.file(f"{self.name}.off"))      # for node/fence_if_off
         equipment = Equipment(self.name, ident, int(lab.memory.removesuffix("M")), lab.modules, lab.attached_disks,
                               [lab.rundir.path, lab.build], [self.logs["corosync"], self.logs["clogd"]], lab.debian)
         parts = (equipment, lab.rundir, lab.disks, lab.switch)
@@ -60,6 +73,7 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
 
     def boot(self, wait: bool = True) -> None:
         """Switches the node on. Nothing but the agent runs then: start_corosync is the next step."""
+        self._off_file.unlink(missing_ok=True)
         super().boot(wait=False)
         self.corosync = self.clogd = None
         if wait:
@@ -70,13 +84,19 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
         if self.lab.kernel_log == "clogd":
             load_module(self.lab, [self])
 
+    def power_off(self) -> None:
+        super().power_off()
+        self._off_file.touch()
+
     # Commands
 
     def start(self, command: str) -> Handle:
         """A shell command, in the background."""
         if not self.is_up:
             raise NodeDown(f"{self.name} is off: {command}")
-        return self.kernel.channel.run(command)
+        handle = self.kernel.channel.run(command)
+        self.lab.commands.append(handle)
+        return handle
 
     def run(self, command: str, timeout: float = 60, check: bool = True) -> Result:
         """A shell command and its result; a status that is not 0 raises CommandFailed, unless check is off."""

@@ -5,6 +5,9 @@ A scenario is a function of one argument, the Lab; its name is its own with dash
 story in a line. It fails by raising. It may leave anything behind: devices, dead nodes, partitions.
 """
 import functools
+import importlib
+import pathlib
+import re
 from dataclasses import dataclass
 from typing import Any, Callable, Collection
 
@@ -17,6 +20,10 @@ DEFAULT_NODES = 3
 # --full adds all scenarios but those with one of these tags. Benchmarks promise nothing. The others need QEMU or a kernel's
 # sources, and scripts/check-release has steps for them.
 ONLY_IF_NAMED = frozenset(("bench", "machines", "module"))
+# The tag of scenarios that run a labelled mirror with fencing. tests/lab/check-share counts them.
+LABELLED = "labelled"
+MAKES_LABELS = re.compile(r"\bclogctl (create|adopt) ")
+FENCING_OFF = re.compile(r"fencing[ =]+off")
 
 
 @dataclass(frozen=True)
@@ -70,7 +77,21 @@ class Scenario:
         """Of one run."""
         return self.timeout_s + self.rounds.timeout_s * self._rounds_within(effort) + 60 * self._minutes(effort)
 
+    @property
+    def is_labelled(self) -> bool:
+        return LABELLED in self.tags
+
     def run(self, lab: Lab, effort: Effort) -> None:
+        lab.has_fencing = self.is_labelled
+        lab.commands.clear()
+        self._play(lab, effort)
+        if self.is_labelled:
+            assert any(MAKES_LABELS.search(each.command) and each.result and each.result.status == 0 for each in lab.commands), \
+                f"the scenario has the tag {LABELLED}, but has made no labelled mirror"
+            assert not any(FENCING_OFF.search(each.command) for each in lab.commands), \
+                f"the scenario has the tag {LABELLED}, but has switched fencing off"
+
+    def _play(self, lab: Lab, effort: Effort) -> None:
         if self.minutes:
             self.function(lab, seed=effort.seed, minutes=self._minutes(effort))
             return
@@ -86,6 +107,12 @@ class Scenario:
 
 
 REGISTER: dict[str, Scenario] = {}
+
+
+def load_scenarios() -> None:
+    """Fills REGISTER."""
+    for path in sorted((pathlib.Path(__file__).resolve().parents[1] / "scenarios").glob("*.py")):
+        importlib.import_module(f"scenarios.{path.stem}")
 
 
 def make_needs(nodes: int | None = None, disks: dict[str, str] | None = None, memory: str = "256M",

@@ -3,7 +3,7 @@
 
 Runs in the node, on serial line 0 in raw mode. Messages are JSON objects, one a line:
 
-    to the node      {"id": 7, "run": "shell command"}
+    to the node      {"id": 7, "run": "shell command", "words": ["the", "same", "if it needs no shell"]}
                      {"id": 7, "signal": 9}
     from the node    {"hello": pid}
                      {"ack": bytes read from the line}
@@ -12,6 +12,7 @@ Runs in the node, on serial line 0 in raw mode. Messages are JSON objects, one a
 Each command has a session and a thread of its own, so any number run side by side. Output goes
 to memory files: a command that leaves a daemon behind is over when its shell is.
 """
+import functools
 import json
 import os
 import signal
@@ -43,11 +44,14 @@ class Agent:
             while data:
                 data = data[os.write(self.line, data):]
 
-    def start(self, ident: int, command: str) -> None:
+    def start(self, ident: int, command: str, words: list[str]) -> None:
         """At once: a signal may be the next message."""
         out, err = tempfile.TemporaryFile(), tempfile.TemporaryFile()
-        process = subprocess.Popen(["/bin/sh", "-c", command], stdin=subprocess.DEVNULL, stdout=out, stderr=err,
-                                   start_new_session=True)
+        spawn = functools.partial(subprocess.Popen, stdin=subprocess.DEVNULL, stdout=out, stderr=err, start_new_session=True)
+        try:
+            process = spawn(words or ["/bin/sh", "-c", command])
+        except OSError:     # the shell has the usual message and status for that
+            process = spawn(["/bin/sh", "-c", command])
         self.running[ident] = process
         threading.Thread(target=self.await_end, args=(ident, process, out, err), daemon=True).start()
 
@@ -67,7 +71,7 @@ class Agent:
 
     def handle(self, message: dict) -> None:
         if "run" in message:
-            self.start(message["id"], message["run"])
+            self.start(message["id"], message["run"], message["words"])
         elif "signal" in message:
             self.signal(message["id"], message["signal"])
 

@@ -187,7 +187,7 @@ def commands_on_a_failed_log_device(lab: Lab) -> None:
     for node in lab.nodes:
         wait_until(lambda: mirror.status(node)["state"] == "failed", f"{node} knows")
     text = lab[2].clogctl("status")
-    assert "/dev/mapper/logdev DEAD" in text and "m: failed: the log device cannot be written" in text, text
+    assert " failed " in text and "m: failed: the log device cannot be written" in text, text
     assert "which is DEAD" in lab[2].clogctl("status", "m")
     status, text = check(lab[2])
     assert status == CRITICAL and "reload the table with a working one" in text, text

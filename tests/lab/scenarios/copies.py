@@ -15,7 +15,7 @@ from lablib.scenario import scenario
 
 DISKS = {f"leg{number}": "20M" for number in range(4)}
 A, B, C, D = (f"/dev/mapper/d{disk}" for disk in DISKS)
-NEEDS = {"nodes": 2, "disks": DISKS, "modules": ("dm_zero",), "timeout": 240, "tags": ("verify", "copies")}
+NEEDS = {"nodes": 2, "disks": DISKS, "modules": ("dm_zero",), "timeout": 240, "tags": ("labelled", "verify", "copies")}
 BLOCK, REGION = 4096, 512 << 10
 FILLED_MB = 3
 

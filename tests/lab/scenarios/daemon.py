@@ -36,27 +36,6 @@ def one_daemon_a_node(lab: Lab) -> None:
     assert node.clogctl_run("status").status == 2
 
 
-HOLD_CONTROL_SOCKET = f"""python3 -c 'import os, socket, time
-held = socket.socket(socket.AF_UNIX)
-held.bind(b"\\0clogd".ljust(108, b"\\0"))
-open("/run/lab/held", "w").close()
-while not os.path.exists("{PID_FILE}"):
-    time.sleep(0.05)
-time.sleep(2)'"""
-
-
-@scenario(nodes=1, tags=("daemon",))
-def daemon_waits_for_its_control_socket(lab: Lab) -> None:
-    """A helper that the last daemon was just starting has that socket for a moment longer."""
-    node = lab[1]
-    holder = node.start(HOLD_CONTROL_SOCKET)
-    node.run("until [ -e /run/lab/held ]; do sleep 0.05; done")
-    node.start_clogd("--standalone")
-    holder.wait()
-    assert "Address already in use" in node.all_clogd_logs(), "the socket was free from the start"
-    assert node.clogctl("status", "--json")["node"]["quorate"] is True
-
-
 @scenario(nodes=1, tags=("daemon",))
 def cluster_thread_runs_before_others(lab: Lab) -> None:
     """It has real-time priority, unless `realtime` is off, and so has what writes its messages; no other thread or process."""

@@ -70,6 +70,7 @@ def watch(node: Node) -> None:
         if drawn or result.status == 0:
             print(*lines, sep="\n", flush=True)
         if result.status == 0:
+            assert " healthy " in result.out, result
             print(flush=True)
             return
         nap(REDRAW_S)

@@ -35,7 +35,7 @@ def attached(node: Node) -> list[int]:
     """The nodes that use the mirror, as this one's daemon says; none where there is no daemon yet."""
     result = node.clogctl_run("status", "--json")
     logs = [] if result.status == NO_DAEMON else json.loads(result.out)["logs"]
-    return [ident for log in logs for ident in log["attached"]]
+    return [ident for log in logs for ident in log["active_on"]]
 
 
 def is_attached(lab: Lab, idents: list[int]) -> bool:

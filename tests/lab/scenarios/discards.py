@@ -5,13 +5,14 @@ from lablib.clustered import SECTORS_PER_MB, ClusterMirror, Stripe, wait_until
 from lablib.labelled import DATA_OFFSET, LabelledMirror, connect_all, must
 from lablib.legs import SOON, ManagedMirror, start_daemon, start_daemons_anew, wait_well
 from lablib.node import Node
-from lablib.programs.released import RELEASES, TODAY
+from lablib.programs.released import TODAY
 from lablib.scenario import scenario
 
 LEGS = ("leg0", "leg1", "leg2")
 NEEDS = {"nodes": 1, "corosync": False, "disks": {"leg0": "17M", "leg1": "17M", "leg2": "17M", "log": "3M"},
-         "modules": ("dm_zero",), "timeout": 240, "tags": ("discards",)}
+         "modules": ("dm_zero",), "timeout": 240, "tags": ("labelled", "discards")}
 OPTIONS = f"--standalone --hold 1000 {SOON}"
+WITH_DISCARDS = "cf0d1825"      # a release whose mirrors take them
 DISCARDS_WORD = 11      # of a device's stat
 
 
@@ -75,7 +76,7 @@ def labelled_mirror_takes_no_discards(lab: Lab) -> None:
     assert_refused_by_table(node, "data")
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS | {"tags": ("discards",)})
 def mirror_without_labels_takes_no_discards(lab: Lab) -> None:
     """Nor after a reload, with one leg, or when it is adopted. Another program's device on the same disks keeps them."""
     node = begin(lab)
@@ -108,8 +109,8 @@ def mirror_without_labels_takes_no_discards(lab: Lab) -> None:
 
 @scenario(**NEEDS)
 def discards_end_with_an_upgrade(lab: Lab) -> None:
-    """Also for a volume that is on the mirror already. The last release can take the devices over again, and change them."""
-    node = begin(lab, RELEASES[-1])
+    """Also for a volume that is on the mirror already. The release can take the devices over again, and change them."""
+    node = begin(lab, WITH_DISCARDS)
     mirror = LabelledMirror(lab).create()
     mirror.wait_complete()
     volume = node.dm_create("volume", f"0 {SECTORS_PER_MB} linear {mirror.path} {4 * SECTORS_PER_MB}")
@@ -130,7 +131,7 @@ def discards_end_with_an_upgrade(lab: Lab) -> None:
     wait_until(lambda: not takes_discards(node, "data-clogd-read"), "the read device has its new table")
     assert_refused_by_table(node, "data")
 
-    restart(RELEASES[-1])
+    restart(WITH_DISCARDS)
     wait_well(mirror)
     mirror.write(node)
     node.dm_fail("dleg0")

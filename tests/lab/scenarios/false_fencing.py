@@ -53,7 +53,8 @@ def reservations_that_fence_nothing(lab: Lab) -> None:
     lab.power_off()
 
 
-@scenario(nodes=2, **NEEDS, disks={"leg0": "16M", "leg1": "16M"}, san=San(arrays=(("leg0",), ("leg1",)), multipath=False))
+@scenario(nodes=2, **NEEDS | {"tags": ("fence-command",)}, disks={"leg0": "16M", "leg1": "16M"},
+          san=San(arrays=(("leg0",), ("leg1",)), multipath=False))
 def node_is_unfenced_without_an_array(lab: Lab) -> None:
     """It can write to the other array at once, and to the missing one when that is back."""
     files = f"agent = fence_scsi\ndevices = {','.join(lab[1].device(leg) for leg in LEGS)}\nplug = NODE"

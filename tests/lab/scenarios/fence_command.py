@@ -19,7 +19,7 @@ from lablib.scenario import scenario
 PROJECT = os.path.normpath(os.path.join(LAB_FILES, "..", ".."))
 CLOGD_FENCE = f"{PROJECT}/tools/clogd-fence"
 FILES = "/etc/clogd/fence"
-NEEDS = {"tags": ("fence-command",), "timeout": 200, "modules": ("dm_zero", "overlay")}
+NEEDS = {"tags": ("labelled", "fence-command"), "timeout": 200, "modules": ("dm_zero", "overlay")}
 LATECOMERS_S = 20   # for so long clogd waits for nodes that are still starting
 FENCING_S = 90
 TIMEOUT_S = 10

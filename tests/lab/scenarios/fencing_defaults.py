@@ -52,7 +52,7 @@ def one_node_cannot_switch_fencing_off(lab: Lab) -> None:
     mirror.verify(one)
 
 
-@scenario(nodes=2, **LABELLED, timeout=180)
+@scenario(nodes=2, **LABELLED | {"tags": (*TAGS, "labelled")}, timeout=180)
 def survivor_of_two_is_told_to_confirm(lab: Lab) -> None:
     """Both nodes lose power, and one stays off. `up` and the status name the command that lets the other one go on."""
     one = lab[1]

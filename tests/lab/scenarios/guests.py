@@ -22,7 +22,7 @@ from scenarios.deployed import paste_page, wait_serving
 PAGE = "virtual-machines.md"
 MIRROR = "mirror-1"
 VOLUME, VOLUME_PATH = "guests/disk-1", "/dev/guests/disk-1"
-NEEDS = {"disks": {"leg0": "48M", "leg1": "48M"}, "modules": ("dm_zero",), "tags": ("guests",)}
+NEEDS = {"disks": {"leg0": "48M", "leg1": "48M"}, "modules": ("dm_zero",), "tags": ("labelled", "guests")}
 WITH_ROOM_FOR_LOCKS = {"leg0": "320M", "leg1": "320M"}
 BLOCK, REGION = 4096, 512 << 10
 VOLUME_OFFSET = DATA_OFFSET + MB        # of the first volume on a leg, behind LVM's metadata

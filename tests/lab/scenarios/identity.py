@@ -167,7 +167,7 @@ def san_node_without_disks_holds_up_nobody(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(**ONE_ARRAY)
+@scenario(**ONE_ARRAY | {"tags": (*ONE_ARRAY["tags"], "labelled")})
 def san_node_without_disks_holds_up_nobody_labelled(lab: Lab) -> None:
     """The same with a labelled mirror."""
     start_daemons_anew(lab, lasting_state, SOON)

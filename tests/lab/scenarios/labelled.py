@@ -78,8 +78,7 @@ def labelled_mirror_lives(lab: Lab) -> None:
     begin(lab)
     connect_all(lab, ["other"], lab.nodes[:2])
     before = [image_of(lab, disk) for disk in DISKS]
-    create = ("create", "data", "--without-fencing")
-    assert "--without-fencing" in refusal(lab[1], "create", "data", A, B)
+    create = ("create", "data")
     assert "node 3: it does not see the disk /dev/mapper/dother" in refusal(lab[1], *create, "--force", A, OTHER)
     lab[2].dm_create("user", f"0 8 linear {B} 0")
     assert "node 2: /dev/mapper/dleg1 is in use" in refusal(lab[1], *create, "--force", A, B)

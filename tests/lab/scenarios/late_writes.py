@@ -170,10 +170,11 @@ def interrupted_replacement_is_repeated(lab: Lab) -> None:
     mirror.down()
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS | {"tags": ("late-writes",)})
 def claim_of_a_dead_node_needs_a_confirmation(lab: Lab) -> None:
     """Without fencing nothing tells that the node is off. A reboot would, or the administrator."""
-    begin(lab)
+    begin(lab, f"{SOON} --fencing off")
+    assert "--without-fencing" in refusal(lab[1], "create", "data", A, B)
     start_slowly(lab[3], "leg0", CREATE)
     wait_until(lambda: is_claimed(lab, "leg0"), "the disk is claimed")
     lab[3].power_off()

@@ -74,7 +74,7 @@ def writes_pause_for_a_leg(lab: Lab, log: str, legs: Sequence[str], rounds: int)
     measure(lab, legs, rounds, lambda turn: create_in_sync(lab, legs, uuid=f"lab-{turn}", log=log))
 
 
-@scenario(tags=("legs",), modules=("dm_zero",), disks=DISKS, rounds=Rounds(full=20, timeout_s=240),
+@scenario(tags=("legs", "labelled"), modules=("dm_zero",), disks=DISKS, rounds=Rounds(full=20, timeout_s=240),
           variants={f"{len(legs)}-legs": {"legs": legs} for legs in TWO_AND_THREE})
 def writes_pause_for_a_leg_labelled(lab: Lab, legs: Sequence[str], rounds: int) -> None:
     """How long writes wait when a leg of a labelled mirror fails."""

@@ -27,7 +27,7 @@ def sync_and_shared_writes(lab: Lab, **log) -> None:
     assert_replicas_agree(lab)
     for node in lab.nodes:
         status = mirror.status(node)
-        assert (status["regions"], status["in_sync"], status["attached"]) == (64, 64, [1, 2, 3]), status
+        assert (status["regions"], status["in_sync"], status["active_on"]) == (64, 64, [1, 2, 3]), status
 
     stripes = stripes_for(lab, mirror.path, size_mb=4)
     lab.each(lambda node: stripes[node.ident].write(node))
@@ -118,7 +118,7 @@ def node_leaves_and_returns(lab: Lab) -> None:
     start_daemons(lab)
     mirror = ClusterMirror(lab).create()
     mirror.wait_in_sync()
-    leaver = lab[mirror.status(lab[1])["writer"]]
+    leaver = lab[mirror.status(lab[1])["log_writer"]]
     stayers = [node for node in lab.nodes if node is not leaver]
     before = stripes_for(lab, mirror.path, size_mb=2)
     before[leaver.ident].write(leaver)
@@ -129,7 +129,7 @@ def node_leaves_and_returns(lab: Lab) -> None:
     for writer in writers:
         assert writer.wait().error == 0
     status = mirror.status(stayers[0])
-    assert status["attached"] == [node.ident for node in stayers] and status["writer"] in status["attached"], status
+    assert status["active_on"] == [node.ident for node in stayers] and status["log_writer"] in status["active_on"], status
     assert_replicas_agree(lab, stayers)
 
     meanwhile = stripes_for(lab, mirror.path, size_mb=2, first_number=10)
@@ -140,7 +140,7 @@ def node_leaves_and_returns(lab: Lab) -> None:
     assert leaver.mirror_status("m").is_in_sync, "nobody crashed: nothing is to be copied again"
     for stripe in (before[leaver.ident], *(meanwhile[node.ident] for node in stayers)):
         stripe.verify(leaver)
-    assert mirror.status(leaver)["attached"] == [1, 2, 3]
+    assert mirror.status(leaver)["active_on"] == [1, 2, 3]
     assert_replicas_agree(lab)
     mirror.end()
 
@@ -184,7 +184,7 @@ def window_spares_messages(lab: Lab) -> None:
     start_daemons(lab)
     mirror = ClusterMirror(lab, words=["nosync"]).create()
     writes = 2000
-    log_writer = lab[mirror.status(lab[1])["writer"]]
+    log_writer = lab[mirror.status(lab[1])["log_writer"]]
     another = lab[log_writer.ident % 3 + 1]
     for node, what in ((another, "another node writes the log device"), (log_writer, "it writes the log device")):
         before = [mirror.status(each)["counters"] for each in lab.nodes]

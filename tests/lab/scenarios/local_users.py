@@ -7,7 +7,7 @@ from lablib.clustered import ClusterMirror, Stripe, fill_legs, wait_until
 from lablib.host.channel import Handle, Result
 from lablib.node import Node
 from lablib.programs.clogd import NO_DAEMON
-from lablib.programs.released import BEFORE_1_0, TODAY
+from lablib.programs.released import RELEASES, TODAY
 from lablib.scenario import scenario
 from scenarios.manual import GROUPS, NOBODY
 
@@ -16,28 +16,20 @@ MONITOR = "setpriv --reuid=65534 --regid=4242 --clear-groups"
 READY = "/dev/shm/ready"
 CONNECTIONS = 100
 PRELUDE = """
-import contextlib, fcntl, os, signal, socket, struct
-ABSTRACT = b"\\0clogd".ljust(108, b"\\0")
+import contextlib, fcntl, os, signal, socket
 held = []
 def connect(kind, address):
     held.append(socket.socket(socket.AF_UNIX, kind))
     held[-1].connect(address)
     return held[-1]
 """
-TAKE_NAME_AND_LOCK = """
-held.append(socket.socket(socket.AF_UNIX))
-held[0].bind(ABSTRACT)
-held[0].listen()
+TAKE_LOCK = """
 fcntl.lockf(os.open("/run/cmirrord.pid", os.O_RDONLY), fcntl.LOCK_SH)
 """
-# libqb's first message has an ID, its size, and the size of the buffer that the client wants.
 STAY_CONNECTED = f"""
 for _ in range({CONNECTIONS}):
-    connect(socket.SOCK_STREAM, ABSTRACT)
     with contextlib.suppress(OSError):
         connect(socket.SOCK_SEQPACKET, "/run/clogd.sock")
-with contextlib.suppress(OSError):
-    connect(socket.SOCK_STREAM, ABSTRACT).send(struct.pack("i4xi4xI4x", -1, 24, 32 << 20))
 """
 # Without clogctl, which would not even ask.
 ASK_TO_STOP = """
@@ -65,7 +57,6 @@ def clogctl_as(node: Node, user: str, words: str, version: str = TODAY) -> Resul
 
 def begin(lab: Lab, options: str = "") -> ClusterMirror:
     fill_legs(lab)
-    lab[1].binary("clogctl", BEFORE_1_0)
     lab[1].run(GROUPS)
     lab[1].start_clogd(f"--standalone {options}")
     lab[1].run("umount /etc/group")
@@ -75,12 +66,12 @@ def begin(lab: Lab, options: str = "") -> ClusterMirror:
 
 
 @scenario(**NEEDS)
-def user_takes_the_daemons_name_and_lock(lab: Lab) -> None:
-    """While no daemon runs, a user takes its abstract socket and locks its PID file. The next one starts, and writes go on."""
+def user_takes_the_daemons_lock(lab: Lab) -> None:
+    """While no daemon runs, a user locks its PID file. The next one starts, and writes go on."""
     node = lab[1]
     mirror = begin(lab)
     node.kill_clogd()
-    holder = hold(node, NOBODY, TAKE_NAME_AND_LOCK)
+    holder = hold(node, NOBODY, TAKE_LOCK)
     told = node.clogctl_run("status")
     assert told.status == NO_DAEMON and "no clogd runs" in told.err, told
     node.run("chmod 755 /run/clogd")
@@ -88,9 +79,7 @@ def user_takes_the_daemons_name_and_lock(lab: Lab) -> None:
     Stripe(mirror.path, 1, 0, 1).write(node)
     assert "another daemon is running" in node.run(f"{node.binary('clogd')} -f --standalone", check=False).err
     assert node.run(f"{NOBODY} flock -n /run/clogd true", check=False).status != 0
-    assert "cannot listen at the abstract socket @clogd" in node.all_clogd_logs()
     holder.kill()
-    wait_until(lambda: clogctl_as(node, "", "status", BEFORE_1_0).status == 0, "the released clogctl is answered", 60)
 
 
 @scenario(**NEEDS)
@@ -105,7 +94,7 @@ def users_use_up_connections_and_shared_memory(lab: Lab) -> None:
     mirror = begin(lab, "--read-group monitoring")
     before = usage()
     holders = [hold(node, NOBODY, STAY_CONNECTED)]
-    assert node.clogctl_run("status").status == 0 and clogctl_as(node, "", "status", BEFORE_1_0).status == 0
+    assert node.clogctl_run("status").status == 0 and clogctl_as(node, "", "status", RELEASES[-1]).status == 0
     after = usage()
     assert after[0] < before[0] + CONNECTIONS // 10 and after[1] < before[1] + (16 << 10), (before, after)
     assert node.clogd_log().count("refused a control connection") < CONNECTIONS // 10
@@ -138,11 +127,11 @@ def monitoring_user_only_reads(lab: Lab) -> None:
         result = clogctl_as(node, MONITOR, words)
         assert result.status == 2 and "may only read" in result.err, (words, result)
     hold(node, MONITOR, ASK_TO_STOP).kill()
-    assert clogctl_as(node, MONITOR, "stop --force", BEFORE_1_0).status == 2
+    assert clogctl_as(node, MONITOR, "stop --force", RELEASES[-1]).status == 2
     assert "does not answer this user" in clogctl_as(node, NOBODY, "status").err
     assert node.clogctl("log-level") == "info\n" and "Operation not permitted" in node.clogd_log()
 
-    for daemon, clogctl in ((TODAY, TODAY), (TODAY, BEFORE_1_0), (BEFORE_1_0, TODAY)):
+    for daemon, clogctl in ((TODAY, TODAY), (TODAY, RELEASES[-1]), (RELEASES[-1], TODAY)):
         node.kill_clogd()
         node.run(GROUPS)
         node.start_clogd("--standalone --group monitoring", version=daemon)

@@ -7,12 +7,9 @@ from lablib.cluster import Lab
 from lablib.clustered import SLOTS_REST_S, wait_until
 from lablib.labelled import DATA_OFFSET, LOG_OFFSET, MB, LabelledMirror, connect_all, must, spoil_block
 from lablib.legs import LEGS, SOON, copied, lasting_state, start_daemon, start_daemons_anew, wait_degraded
-from lablib.load import await_more_writes, stop_loads
 from lablib.node import Node
-from lablib.programs.released import BEFORE_1_0, TODAY, released
 from lablib.scenario import scenario
-from scenarios.labelled import SOME_WRITES, fail_leg, mend_leg, start_loads
-from scenarios.upgrade_labelled import install
+from scenarios.labelled import fail_leg, mend_leg
 
 THREE = ("leg0", "leg1", "leg2")
 NEEDS = {"nodes": 3, "disks": dict.fromkeys(THREE, "131M"), "modules": ("dm_zero",), "tags": ("labelled", "log-copies"),
@@ -47,10 +44,10 @@ def lose_power(lab: Lab, legs: Sequence[str]) -> None:
     boot(lab, legs)
 
 
-def boot(lab: Lab, legs: Sequence[str], nodes: Sequence[Node] | None = None, options: str = SOON) -> None:
+def boot(lab: Lab, legs: Sequence[str], nodes: Sequence[Node] | None = None) -> None:
     lab.boot()
     connect_all(lab, legs, nodes)
-    lab.each(lambda node: start_daemon(node, lasting_state, options), nodes)
+    lab.each(lambda node: start_daemon(node, lasting_state, SOON), nodes)
 
 
 def assert_equal(mirror: LabelledMirror, legs: Sequence[str] = LEGS) -> None:
@@ -173,75 +170,3 @@ def log_area_fails_or_is_damaged(lab: Lab) -> None:
     mirror.up()
     assert_got_the_difference(mirror)
     assert lab.disks.read("leg0", BITMAP, 32) == lab.disks.read("leg1", BITMAP, 32)
-
-
-def use_version(lab: Lab, version: str) -> None:
-    released(BEFORE_1_0)
-    for node in lab.nodes:
-        node.version = version
-
-
-@scenario(**NEEDS | {"tags": (*NEEDS["tags"], "upgrade")})
-def log_goes_to_all_legs_after_an_upgrade(lab: Lab) -> None:
-    """By itself and under verified writes, when the last node has today's version. Then the leg that had it is not needed."""
-    use_version(lab, BEFORE_1_0)
-    mirror = create(lab)
-    loads = start_loads(mirror)
-    for node in lab.nodes:
-        assert not mirror.status(node)["log_device"].get("on_legs")
-        install(mirror, node, TODAY)
-    wait_until(lambda: has_log_on_legs(mirror), "the log is on all legs", 60)
-    await_more_writes(loads, SOME_WRITES)
-    stop_loads(loads)
-    wait_until(lambda: all(sum("-log-" in name for name in node.dm_names()) == 1 for node in lab.nodes),
-               "the device of the former log is removed")
-    mirror.wait_complete()
-    mirror.write(lab[2])
-    lose_power(lab, ["leg1"])
-    mirror.up()
-    connect_all(lab, ["leg0"])
-    assert_got_the_difference(mirror)
-
-
-@scenario(**NEEDS | {"tags": (*NEEDS["tags"], "upgrade")},
-          variants={"joins": {"how": "joins"}, "takes-over": {"how": "takes over"}, "starts": {"how": "starts"}})
-def older_daemon_never_resyncs_too_little(lab: Lab, how: str) -> None:
-    """The legs differ where a node was writing. Nor does today's version believe copies that the older one has left behind."""
-    def make_differ() -> None:
-        lab.disks.write("leg1", MB + DATA_OFFSET + (len(mirror.written) - 1) * MB, bytes(4096))
-
-    mirror = create(lab)
-    released(BEFORE_1_0)
-    if how == "joins":
-        install(mirror, lab[1], BEFORE_1_0)
-        install(mirror, lab[2], BEFORE_1_0)
-        mirror.write(lab[3])
-        lab[3].power_off()
-        make_differ()
-        lab[3].version = BEFORE_1_0
-        boot(lab, LEGS, [lab[3]])
-    elif how == "takes over":
-        mirror.write(lab[3])
-        lab.each(lambda node: node.kill_clogd())
-        make_differ()
-        use_version(lab, BEFORE_1_0)
-        lab.each(lambda node: start_daemon(node, lasting_state, SOON))
-        mirror.write(lab[1])
-    else:
-        mirror.write(lab[3])
-        lab.power_off()
-        make_differ()
-        use_version(lab, BEFORE_1_0)
-        boot(lab, LEGS)
-    mirror.up()
-    mirror.wait_complete()
-    lab.note(lab[1].clogctl("status", "data"))
-    mirror.write(lab[2])
-    lab.power_off()
-    make_differ()
-    use_version(lab, TODAY)
-    boot(lab, LEGS, options=SOON + (" --resync-limit 1M" if how == "starts" else ""))    # the log waits for that resync
-    mirror.up()
-    wait_until(lambda: has_log_on_legs(mirror), "the log is on all legs again", 90)
-    mirror.wait_complete()
-    assert_equal(mirror)

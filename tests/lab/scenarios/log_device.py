@@ -42,7 +42,8 @@ def assert_dead(mirror: ClusterMirror, node: Node) -> None:
     status = mirror.status(node)
     assert (status["state"], status["log_device"]["health"]) == ("failed", "D"), status
     result = node.clogctl_run("status")
-    assert result.status == ATTENTION and "failed" in result.out and "DEAD" in result.out, result
+    assert result.status == ATTENTION and "failed: the log device cannot be written" in result.out, result
+    assert "which is DEAD" in node.clogctl("status", mirror.name)
 
 
 def assert_well(lab: Lab, mirror: ClusterMirror) -> None:
@@ -189,8 +190,8 @@ def slow_log_device_delays_no_other(lab: Lab, rounds: int) -> None:
     # Without a window every write waits for its log device.
     start_daemons(lab, "--window 0")
     slow, other = create_two(lab)
-    writer = lab[other.status(lab[1])["writer"]]
-    assert slow.status(writer)["writer"] == writer.ident, "one daemon writes both logs"
+    writer = lab[other.status(lab[1])["log_writer"]]
+    assert slow.status(writer)["log_writer"] == writer.ident, "one daemon writes both logs"
     without, beside = [], []
     for _ in range(rounds):
         without.append(writer.fio(other.path, rw="randwrite", runtime=MEASURE_S))
@@ -221,7 +222,7 @@ def next_daemon_waits_for_a_write_of_the_killed_one(lab: Lab) -> None:
     fill_legs(lab)
     start_daemons(lab, "--window 0")
     held, other = create_two(lab)
-    node = lab[held.status(lab[1])["writer"]]
+    node = lab[held.status(lab[1])["log_writer"]]
     writes = held.status(node)["counters"]["log_device_writes"]
     node.dm_suspend("slow-log", flush=False)
     write = node.start(f"dd if=/dev/urandom of={held.path} bs=4k count=1 seek=1000 oflag=direct")
@@ -254,7 +255,7 @@ class LateLogWrite:
         self.mirror = ClusterMirror(lab, legs=["leg0", self.leg_gates[0].path], logdev=self.log_gates[0].path,
                                     region_size=self.REGION_BYTES // 512).create()
         self.mirror.wait_in_sync()
-        self.former = lab[self.mirror.status(lab[1])["writer"]]
+        self.former = lab[self.mirror.status(lab[1])["log_writer"]]
         self.others = [node for node in lab.nodes if node is not self.former]
         # Each node keeps the regions that it has copied dirty until it has flushed the legs. The old block must have none.
         regions = self.mirror.status(self.former)["regions"]
@@ -300,7 +301,7 @@ def late_write_of_a_former_log_writer_hides_no_mark(lab: Lab) -> None:
     late = LateLogWrite(lab)
     late.hold_next_write(cause=late.write_command(3))
     lab.cut_off(late.former)
-    wait_until(lambda: late.mirror.status(late.others[0])["writer"] != late.former.ident, "another log writer")
+    wait_until(lambda: late.mirror.status(late.others[0])["log_writer"] != late.former.ident, "another log writer")
     late.assert_hides_no_mark()
 
 

@@ -36,7 +36,7 @@ def machine_is_paused_for_a_minute(lab: Lab) -> None:
         ledger.assert_no_findings()
 
     await_writes(lab.nodes)
-    paused = lab[mirror.status(lab[1])["writer"]]
+    paused = lab[mirror.status(lab[1])["log_writer"]]
     others = [node for node in lab.nodes if node is not paused]
     with paused.kernel.paused():
         ends = time.monotonic() + PAUSE_S

@@ -93,7 +93,7 @@ def clogd_ends_though_its_log_device_hangs(lab: Lab) -> None:
     start_daemons(lab, "--hold 60000")
     gates = lab.each(lambda node: Gate(node, "log"))
     mirror = ClusterMirror(lab, logdev=gates[0].path, words=["nosync"]).create()
-    writer = lab[mirror.status(lab[1])["writer"]]
+    writer = lab[mirror.status(lab[1])["log_writer"]]
     gate = gates[writer.ident - 1]
     for urged in (True, False):
         writer.fio(mirror.path, rw="randwrite", runtime=1)
@@ -107,7 +107,7 @@ def clogd_ends_though_its_log_device_hangs(lab: Lab) -> None:
         gate.open()
         writer.start_clogd("--hold 60000")
         wait_until(lambda: mirror.status(writer)["state"] == "active", "its kernel")
-        writer = lab[mirror.status(lab[1])["writer"]]
+        writer = lab[mirror.status(lab[1])["log_writer"]]
         gate = gates[writer.ident - 1]
     mirror.remove()
 
@@ -229,7 +229,7 @@ def examples_of_settings_and_resources(lab: Lab) -> None:
     assert pasted and pcs_commands(of_page) == pasted, pasted
 
 
-@scenario(tags=TAGS, modules=("dm_zero",))
+@scenario(tags=(*TAGS, "labelled"), modules=("dm_zero",))
 def example_of_create_works_as_it_stands(lab: Lab) -> None:
     """The first example of clogctl(8), which needs disks of its own."""
     (example,) = [example for example in examples_of_page("clogctl.8") if CREATE in example]

@@ -109,7 +109,7 @@ def node_full_of_dirty_pages_keeps_going(lab: Lab) -> None:
     gate = Gate(node, "leg1")
     node.mirror_create(mirror.name, mirror.uuid, words=["nosync"], legs=["leg0", gate.path])
     lab.each(mirror.create_on, others)
-    assert mirror.status(node)["writer"] == node.ident
+    assert mirror.status(node)["log_writer"] == node.ident
     pid = pid_of(node)
     assert_protected(node)
     # clogd sees to itself only; whoever else a node needs has to be protected too.

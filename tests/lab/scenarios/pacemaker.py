@@ -56,7 +56,7 @@ def wait_attached(lab: Lab, idents: list[int], timeout: float = CLUSTER_S) -> No
     """Until the mirror is in use on these nodes and no others, as each of them says."""
     def is_so() -> bool:
         logs = [log_of(lab[ident]) for ident in idents]
-        return all(log and log["attached"] == idents and log["state"] == "active" for log in logs)
+        return all(log and log["active_on"] == idents and log["state"] == "active" for log in logs)
 
     wait_until(is_so, f"the mirror in use on {idents}", timeout)
 
@@ -90,7 +90,7 @@ def dies_and_is_fenced(lab: Lab, stripe: Stripe, gate: Gate, fencing: Fencing) -
     gate.close()
     wait_until(lambda: any(entry["node"] == 3 for entry in log_of(observer)["marked"]), "marks of the victim")
     victim.power_off()
-    wait_until(lambda: log_of(observer)["lost"] == [3], "the victim to be missed", CLUSTER_S)
+    wait_until(lambda: log_of(observer)["unfenced"] == [3], "the victim to be missed", CLUSTER_S)
     wait_until(lambda: fencing.asked == [victim.name], "a request to fence it", CLUSTER_S)
     assert log_of(observer)["waits_for_fencing"], "it counts as dead before it was fenced"
     fencing.held.clear()
@@ -135,7 +135,7 @@ def pacemaker_runs_the_mirror(lab: Lab) -> None:
     lab.assert_same("leg0", "leg1")
 
 
-@scenario(disks={"leg0": "32M", "leg1": "32M"}, **NEEDS, timeout=300, tags=TAGS)
+@scenario(disks={"leg0": "32M", "leg1": "32M"}, **NEEDS, timeout=300, tags=(*TAGS, "labelled"))
 def pacemaker_runs_a_labelled_mirror(lab: Lab) -> None:
     """The name is all that the agent needs. It takes over a new mirror, stops and starts it, and names a leg that fails."""
     lab.each(lambda node: node.install_agents())
@@ -167,7 +167,7 @@ def pacemaker_runs_a_labelled_mirror(lab: Lab) -> None:
         stripe.write(lab[2])
         wait_degraded(lab, "mirror", "leg 2 of 2 ", lab.nodes[:1])
         text = node.clogctl_run("status", NAME).out
-        lab.note(text.split("  counters since")[0])
+        lab.note(text)
         assert re.search(rf"leg 1 +{node.device('leg0')} +in use", text), text
         assert re.search(r"leg 2 +/dev/mapper/failing +not in use", text), text
         assert re.search(r"log +on the legs", text), text

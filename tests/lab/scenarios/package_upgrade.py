@@ -7,25 +7,18 @@ from lablib.deploy_page import COMMAND_S
 from lablib.load import VerifiedLoad, await_more_writes, stop_loads
 from lablib.node import Node
 from lablib.programs import debian
-from lablib.programs.released import released_package
+from lablib.programs.released import RELEASES, released_package
 from lablib.scenario import scenario
 from scenarios.deployed import DISKS, LINKS, MIRROR, daemon, is_member, wait_serving
 
-# Whether its mirror has labels.
-RELEASES = {"49797c4": False, "9bfa518": False, "91722f63": True, "cf0d1825": True}
 
-
-def install_release(lab: Lab, release: str, is_labelled: bool) -> None:
-    """As docs/deploy.md has it, or docs/tables.md for a version without labels."""
+def install_release(lab: Lab, release: str) -> None:
+    """As docs/deploy.md has it."""
     deploy_page.hand_out(lab, [released_package(release)])
     for where, commands in deploy_page.blocks():
         if "--now clogd" in commands:
             deploy_page.paste(lab, where, "echo 'fencing = on' >>/etc/clogd/clogd.conf")
-        if "clogctl create" in commands and not is_labelled:
-            [unit] = deploy_page.blocks("tables.md", "Start it at boot")
-            deploy_page.paste(lab, *unit)
-        else:
-            deploy_page.paste(lab, where, commands)
+        deploy_page.paste(lab, where, commands)
         if "--now clogd" in commands:
             wait_until(lambda: all(is_member(lab, node) for node in lab.nodes), "clogd on all nodes", COMMAND_S)
     wait_serving(lab)
@@ -49,7 +42,7 @@ def package_is_upgraded_from(lab: Lab, release: str) -> None:
     """Node by node under verified writes. Then today's version starts the mirror from what the release has stored."""
     fill_legs(lab)
     deploy_page.link_disks(lab, LINKS)
-    install_release(lab, release, RELEASES[release])
+    install_release(lab, release)
     stripe = Stripe(MIRROR, 1, 8, 4)
     stripe.write(lab[1])
     lab.each(lambda node: node.run("rm /root/*.deb"))
@@ -59,11 +52,7 @@ def package_is_upgraded_from(lab: Lab, release: str) -> None:
         upgrade(lab, node)
         await_more_writes(loads, 10)
     stop_loads(loads)
-    if RELEASES[release]:
-        lab[1].run("clogctl down mirror-1 && clogctl up mirror-1", COMMAND_S)
-    else:
-        for action in ("stop", "start"):
-            lab.each(lambda node, action=action: node.run(f"systemctl {action} mirror-1", COMMAND_S))
+    lab[1].run("clogctl down mirror-1 && clogctl up mirror-1", COMMAND_S)
     wait_serving(lab)
     lab.each(stripe.verify)
     lab[1].run("clogctl watch --until-in-sync && clogctl verify mirror-1", COMMAND_S)

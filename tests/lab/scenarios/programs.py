@@ -14,7 +14,7 @@ NOBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups"
 # DESIGN 1: what readers of the JSON may rely on.
 NODE_KEYS = {"id": int, "version": str, "protocol": int, "quorate": bool, "members": list, "uptime_s": int}
 LOG_KEYS = {"uuid": str, "name": str, "type": str, "state": str, "region_size": int, "regions": int, "in_sync": int,
-            "dirty": int, "retained": int, "attached": list, "writer": int, "recovering": list, "log_device": dict,
+            "dirty": int, "retained": int, "active_on": list, "log_writer": int, "resyncing": list, "log_device": dict,
             "instances": list, "counters": dict}
 # As LVM asks: a read-only descriptor, F_GETLK for a write lock on the whole file.
 ASK_LOCK = """python3 -I - <<'END'
@@ -40,7 +40,7 @@ def status_for_people_and_programs(lab: Lab) -> None:
     fill_legs(lab)
     start_daemons(lab)
     result = node.clogctl_run("status")
-    assert result.status == 0 and "quorate, members 1,2,3" in result.out and "no logs" in result.out, result
+    assert result.status == 0 and "quorate, members 1,2,3" in result.out and "no mirrors" in result.out, result
 
     gates = [Gate(each, "leg1").close() for each in lab.nodes]
     disk = ClusterMirror(lab, "disk", legs=["leg0", gates[0].path]).create()
@@ -53,26 +53,28 @@ def status_for_people_and_programs(lab: Lab) -> None:
     assert_has(log, LOG_KEYS)
     assert (log["uuid"], log["name"], log["type"], log["state"]) == ("lab-disk", "disk", "clustered-disk", "active"), log
     assert (log["region_size"], log["regions"], log["in_sync"]) == (1024, 128, 0), log
-    assert (log["attached"], log["log_device"]["health"]) == ([1, 2, 3], "A") and log["writer"] in (1, 2, 3), log
-    assert log["recovering"] and all(set(entry) == {"node", "region"} for entry in log["recovering"]), log
+    assert (log["active_on"], log["log_device"]["health"]) == ([1, 2, 3], "A") and log["log_writer"] in (1, 2, 3), log
+    assert log["resyncing"] and all(set(entry) == {"node", "region"} for entry in log["resyncing"]), log
     assert [instance["state"] for instance in log["instances"]] == ["active"], log
     assert all(isinstance(value, int) for value in log["counters"].values()), log
 
     titles, row = node.clogctl("status").splitlines()[1:]
-    assert titles.split("  ")[0] == "NAME" and row.split()[:5] == ["disk", "clustered-disk", "active", "0.0%", "1,2,3"], row
+    assert titles.split() == ["NAME", "SIZE", "HEALTH", "LEGS", "PROGRESS", "NODES"], titles
+    assert row.split()[:3] == ["disk", "64.0", "MiB"] and "0.0%" in row and row.endswith(" 1,2,3"), row
     info = node.run("dmsetup status disk").out.split()
     assert info[-4:] == ["3", "clustered-disk", "98:32", "A"], info
     assert "userspace 4 lab-disk clustered-disk /dev/ubdc 1024" in node.run("dmsetup table disk").out
     for gate in gates:
         gate.open()
     disk.wait_in_sync()
-    assert node.clogctl_run("status").status == 0
+    result = node.clogctl_run("status")
+    assert result.status == 0 and " healthy " in result.out, result
     disk.remove()
 
     core = ClusterMirror(lab, "core", log="clustered-core", words=["nosync"]).create()
     assert node.run("dmsetup status core").out.split()[-2:] == ["1", "clustered-core"]
     [log] = node.clogctl("status", "--json")["logs"]
-    assert (log["type"], log["in_sync"], log["writer"], log["log_device"]["device"]) == ("clustered-core", 128, 0, ""), log
+    assert (log["type"], log["in_sync"], log["log_writer"], log["log_device"]["device"]) == ("clustered-core", 128, 0, ""), log
     core.remove()
 
     for words in ([], ["status", "--jason"], ["stats"], ["fenced"], ["fenced", "x"]):
@@ -141,5 +143,5 @@ def one_node_without_corosync(lab: Lab) -> None:
     for stripe in (before, during):
         stripe.verify(node)
     status = node.clogctl("status", "--json")
-    assert (status["node"]["members"], status["logs"][0]["attached"]) == ([1], [1]), status
+    assert (status["node"]["members"], status["logs"][0]["active_on"]) == ([1], [1]), status
     mirror.end()

@@ -7,18 +7,17 @@ from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, ClusterMirror, wait_until
 from lablib.host.san import wwn
 from lablib.labelled import LabelledMirror, connect_all, disconnect_all, must, refusal
-from lablib.legs import LEGS, SOON, ManagedMirror, copied, start_daemon, start_daemons_anew, wait_well
+from lablib.legs import LEGS, SOON, ManagedMirror, copied, start_daemons_anew, wait_well
 from lablib.load import VerifiedLoad, await_more_writes, stop_loads
 from lablib.node import Node
 from lablib.programs.dm import in_sysfs
-from lablib.programs.released import TODAY
 from lablib.scenario import scenario
 
 # Disks of scsi_debug, whose cache can be switched off: Linux 6.12 ignores a disk's queue/write_cache when it stacks devices.
 SCSI_DISKS = {"leg0": "/dev/sda", "leg1": "/dev/sdb", "leg2": "/dev/sdc", "leg3": "/dev/sdd"}
 DISKS = {"leg0": "17M", "leg1": "17M", "log": "3M"}
 NEEDS = {"nodes": 1, "corosync": False, "disks": DISKS, "modules": ("dm_zero", "sd_mod"), "timeout": 240, "tags": ("limits",)}
-BEFORE_FLUSHES = "91722f63"     # its top devices took flushes only if a leg had a cache
+LABELLED = NEEDS | {"tags": ("labelled", "limits")}
 OPTIONS = f"--standalone --hold 1000 {SOON}"
 FSYNCS = 50
 FLUSHES_WORD = 15       # of a device's stat
@@ -60,10 +59,9 @@ def connect_scsi(node: Node, disk: str) -> None:
                    uuid=f"mpath-3{wwn(disk)}")
 
 
-def begin(lab: Lab, cached: Sequence[str] = (), version: str = TODAY) -> Node:
+def begin(lab: Lab, cached: Sequence[str] = ()) -> Node:
     """The disks with a cache also have the stricter limits."""
     node = lab[1]
-    node.version = version
     make_scsi_disks(node, len(SCSI_DISKS), "lbpu=1")
     for disk, path in SCSI_DISKS.items():
         set_cache(node, path, "write back" if disk in cached else "write through")
@@ -154,7 +152,7 @@ def assert_warned(node: Node, *words: str) -> None:
     node.lab.note(result.out)
 
 
-@scenario(**NEEDS)
+@scenario(**LABELLED)
 def limits_follow_replaced_legs(lab: Lab) -> None:
     """Legs without a cache are replaced by stricter ones with a cache, and these by the former."""
     node = begin(lab, cached=("leg2", "leg3"))
@@ -183,7 +181,7 @@ def limits_follow_replaced_legs(lab: Lab) -> None:
     assert not [name for name in node.dm_names() if name.startswith("data")], node.dm_names()
 
 
-@scenario(**NEEDS)
+@scenario(**LABELLED)
 def limits_follow_an_added_leg(lab: Lab) -> None:
     """The new leg has larger physical sectors. So has the mirror, until that leg is removed."""
     node = lab[1]
@@ -201,7 +199,7 @@ def limits_follow_an_added_leg(lab: Lab) -> None:
     assert_follows(node, "data", "dleg0")
 
 
-@scenario(**NEEDS)
+@scenario(**LABELLED)
 def limits_follow_a_spare(lab: Lab) -> None:
     """Only the spare has a cache."""
     node = begin(lab, cached=("leg2",))
@@ -215,7 +213,7 @@ def limits_follow_a_spare(lab: Lab) -> None:
     assert_follows(node, "data", "dleg2")
 
 
-@scenario(**NEEDS)
+@scenario(**LABELLED)
 def limits_follow_a_leg_that_was_absent(lab: Lab) -> None:
     """The mirror starts without its only leg with a cache. When that is back, it gets flushes."""
     node = begin(lab, cached=("leg1",))
@@ -232,7 +230,7 @@ def limits_follow_a_leg_that_was_absent(lab: Lab) -> None:
     assert_follows(node, "data", "dleg1")
 
 
-@scenario(**NEEDS)
+@scenario(**LABELLED)
 def limits_follow_a_cache_that_is_switched_on(lab: Lab) -> None:
     """An array switches its cache on under a running mirror. A limit that an administrator has set stays."""
     node = begin(lab)
@@ -253,7 +251,7 @@ def limits_follow_a_cache_that_is_switched_on(lab: Lab) -> None:
     assert not mirror.status(node)["hazards"]
 
 
-@scenario(nodes=2, disks=DISKS, modules=("dm_zero",), timeout=240, tags=("limits",))
+@scenario(nodes=2, disks=DISKS, modules=("dm_zero",), timeout=240, tags=("labelled", "limits"))
 def limits_follow_a_cache_while_all_nodes_write(lab: Lab) -> None:
     """Each node reloads its devices by itself. No write fails or is lost, and nothing is resynced."""
     lab.each(lambda node: [set_cache(node, node.device(leg), "write through") for leg in LEGS])
@@ -329,42 +327,7 @@ def cached_leg_is_refused_below_a_volume_without_flushes(lab: Lab) -> None:
     assert_flushed(node, stack_volume(node, mirror), ["leg2"])
 
 
-@scenario(**NEEDS)
-def limits_follow_an_upgrade(lab: Lab) -> None:
-    """A running mirror that drops flushes takes them after an upgrade. The older version can still change and stop it."""
-    node = begin(lab, cached=("leg2", "leg3"), version=BEFORE_FLUSHES)
-    mirror = LabelledMirror(lab).create()
-    mirror.wait_complete()
-    volume = stack_volume(node, mirror)
-    replace(mirror, node, "leg0", "leg2")
-    assert not has_cache(node, "data")
-
-    def restart(version: str) -> None:
-        node.kill_clogd()
-        node.version = version
-        start_daemon(node, options=OPTIONS)
-
-    restart(TODAY)
-    wait_until(lambda: has_cache(node, "data"), "the mirror takes flushes")
-    assert_flushed(node, mirror.path, ["leg2"])
-    assert_follows(node, "data", "dleg2")
-    wait_until(lambda: mirror.status(node)["hazards"] == {"no_flush_above": volume}, "the volume is named")
-    node.dm_remove("volume")
-
-    restart(BEFORE_FLUSHES)
-    mirror.write(node)
-    wait_well(mirror)
-    replace(mirror, node, "leg1", "leg3")
-    assert_flushed(node, mirror.path, ["leg2", "leg3"])
-    mirror.down()
-    node.version = TODAY
-    mirror.up()
-    node.version = BEFORE_FLUSHES
-    mirror.down()
-    wait_until(lambda: not [name for name in node.dm_names() if name.startswith("data")], "no device is left")
-
-
-@scenario(**NEEDS)
+@scenario(**LABELLED)
 def mirror_starts_on_a_kernel_that_lacks_modules(lab: Lab) -> None:
     """Without dm-delay the error names it. Without dm-log-writes the mirror works and follows its legs, and the status warns."""
     node = begin(lab)

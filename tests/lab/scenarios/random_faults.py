@@ -147,7 +147,7 @@ class Cluster:
             if result.status == NO_DAEMON or not (said := json.loads(result.out)["logs"]):
                 return False
             logs.append((result.status, said[0]))
-        if len(logs[0][1]["attached"]) < self.lab.node_count:
+        if len(logs[0][1]["active_on"]) < self.lab.node_count:
             return False
         legs = logs[0][1]["legs"]
         for number, leg in enumerate(legs, 1):
@@ -350,13 +350,13 @@ def run_episodes(lab: Lab, seed: int, minutes: int, bug: str = "") -> None:
     cluster.mirror.down()
 
 
-@scenario(**NEEDS, minutes=3, tags=("random",))
+@scenario(**NEEDS, minutes=3, tags=("labelled", "random"))
 def random_faults(lab: Lab, seed: int, minutes: int) -> None:
     """Nodes, daemons, the network and a leg fail at random during commands. No read is wrong, and the legs end up identical."""
     run_episodes(lab, seed, minutes)
 
 
-@scenario(**NEEDS, minutes=20, tags=("random",), default=False)
+@scenario(**NEEDS, minutes=20, tags=("labelled", "random"), default=False)
 def random_faults_find_a_planted_bug(lab: Lab, seed: int, minutes: int) -> None:
     """A daemon that forgets the marks of a dead node (common/planted.h) shows as a lost write, or as legs that differ."""
     with building_in(lab.build):

@@ -12,7 +12,6 @@ from lablib.labelled import LabelledMirror
 from lablib.legs import SOON, copied, lasting_state, start_daemon
 from lablib.node import Node
 from lablib.programs.dm import table_lock
-from lablib.programs.released import TODAY, released
 from lablib.scenario import scenario
 from scenarios.labelled import NEEDS, begin
 
@@ -20,7 +19,6 @@ REPEATED_S = 18     # the kernel repeats an unanswered request after 15 s
 GIVEN_UP = "Error trying to resume userspace log"
 OTHER_TABLE = "0 8 mirror userspace 3 other clustered-core 8"
 CONTROL = "/dev/mapper/control"
-RELEASE_WITH_OPTIONAL_ANCHOR = "91722f63"       # today's daemon does not let the kernel reconnect without one
 
 
 def runs(node: Node, name: str) -> bool:
@@ -28,31 +26,22 @@ def runs(node: Node, name: str) -> bool:
     return any(not line.startswith("Z") for line in node.run(f"ps -L -o stat= -C {name}", check=False).out.splitlines())
 
 
-def hold_in_reconnect(lab: Lab, mirror: ClusterMirror, node: Node, has_anchor: bool) -> Handle:
+def hold_in_reconnect(lab: Lab, mirror: ClusterMirror, node: Node) -> Handle:
     """A write makes the kernel reconnect, and its RESUME waits for quorum. Returns the writer."""
-    if not has_anchor:
-        released(RELEASE_WITH_OPTIONAL_ANCHOR)
     node.kill_clogd()
     lab.cut_off(node)
     node.run("dmesg -C")
     writer = node.start(f"dd if=/dev/urandom of={mirror.path} bs=4k count=1 seek=1000 oflag=direct")
     wait_until(lambda: "server not found" in node.run("dmesg").out, "the kernel to miss its daemon")
-    if not has_anchor:
-        node.run(f"mount --bind /dev/null {CONTROL}")
-        node.version = RELEASE_WITH_OPTIONAL_ANCHOR
     node.start_clogd()
     wait_until(lambda: "DM_ULOG_CTR complete" in node.run("dmesg").out, "the kernel to reconnect")
-    if not has_anchor:
-        node.run(f"umount --lazy {CONTROL}")
-        node.version = TODAY
     return writer
 
 
-@scenario(tags=("restart",), timeout=240, variants={"alone": {"kills_all": False, "has_anchor": True},
-                                                    "with-its-standby": {"kills_all": True, "has_anchor": True},
-                                                    "without-an-anchor": {"kills_all": True, "has_anchor": False}})
-def daemon_dies_in_a_reconnect(lab: Lab, kills_all: bool, has_anchor: bool) -> None:
-    """The write waits for the next daemon, and reaches both legs. Without an anchor it takes a full resync to get there."""
+@scenario(tags=("restart",), timeout=240, variants={"alone": {"kills_all": False}, "with-its-standby": {"kills_all": True}},
+          only_in_full=("with-its-standby",))
+def daemon_dies_in_a_reconnect(lab: Lab, kills_all: bool) -> None:
+    """The write waits for the next daemon, and reaches both legs. If the standby dies too, all is resynced."""
     fill_legs(lab)
     start_daemons(lab)
     mirror = ClusterMirror(lab).create()
@@ -61,16 +50,16 @@ def daemon_dies_in_a_reconnect(lab: Lab, kills_all: bool, has_anchor: bool) -> N
     node = lab[3]
     before = copied(mirror) - mirror.status(node)["counters"]["regions_recovered"]
     earlier = len(node.all_clogd_logs())
-    writer = hold_in_reconnect(lab, mirror, node, has_anchor)
-    assert runs(node, "clogd-anchor") == has_anchor
-    assert ("cannot start clogd-anchor" in node.all_clogd_logs()[earlier:]) != has_anchor
+    writer = hold_in_reconnect(lab, mirror, node)
+    assert runs(node, "clogd-anchor")
+    assert "cannot start clogd-anchor" not in node.all_clogd_logs()[earlier:]
     if kills_all:
         node.run("pkill -KILL -x 'clogd-standby|clogd-anchor'")
     node.kill_clogd()
     time.sleep(REPEATED_S)
-    assert (GIVEN_UP in node.run("dmesg").out) != has_anchor
+    assert GIVEN_UP not in node.run("dmesg").out
     assert not runs(node, "clogd-standby"), "the standby ends when it has answered"
-    assert runs(node, "clogd-anchor") == (kills_all and has_anchor), "a killed anchor stays, and a living standby ends it"
+    assert runs(node, "clogd-anchor") == kills_all, "a killed anchor stays, and a living standby ends it"
     other = node.run(f"dmsetup create other --noudevsync --table '{OTHER_TABLE}'", check=False, timeout=10)
     assert other.status != 0, "other requests than RESUME find no listener, and fail at once"
     assert "anchor" not in node.run("dmsetup ls").out
@@ -104,10 +93,9 @@ def interrupted_table_is_resumed(lab: Lab) -> None:
     mirror.wait_in_sync()
     node = lab[3]
     node.run(f"dmsetup load {mirror.name} --table '0 8 error'")     # clogd leaves the device alone then
-    writer = hold_in_reconnect(lab, mirror, node, has_anchor=False)
-    node.run("pkill -KILL -x clogd-standby")
+    writer = hold_in_reconnect(lab, mirror, node)
+    node.run("pkill -KILL -x 'clogd-standby|clogd-anchor'")
     node.kill_clogd()
-    wait_until(lambda: GIVEN_UP in node.run("dmesg").out, "the kernel to give up", 2 * REPEATED_S)
     lab.heal()
     lab.wait_quorate()
     node.start_clogd()
@@ -141,7 +129,7 @@ def labelled_mirror_waits_for_its_anchor(lab: Lab) -> None:
     assert status.status != 0 and "clogd-anchor" in status.out, status
     lab.note(status.out)
     assert not writer.done.is_set()
-    assert node.ident in mirror.status(lab[1])["attached"], "a mirror that cannot be looked up was taken for removed"
+    assert node.ident in mirror.status(lab[1])["active_on"], "a mirror that cannot be looked up was taken for removed"
     node.run(f"umount --lazy {CONTROL}")
     writer.wait(60)
     mirror.wait_complete()

@@ -11,7 +11,7 @@ from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.scenario import scenario
 from scenarios.node_death import LATE_LEG, REPAIR_S, TRIES_PER_KILL
-from scenarios.upgrade import FIRST_RELEASE, await_slot_writes, released, start_version
+from scenarios.upgrade import await_slot_writes
 
 TAGS = ("slots",)
 OPTIONS = "--mark-ahead 0 --window 16"      # so that nearly every write is a first one
@@ -105,12 +105,11 @@ def writes_go_on(mirror: ClusterMirror, loads: list[VerifiedLoad], node: Node) -
     mirror.wait_in_sync()
 
 
-@scenario(tags=(*TAGS, "upgrade"), timeout=300)
+@scenario(tags=TAGS, timeout=300)
 def daemons_end_while_slots_are_used(lab: Lab) -> None:
-    """One is killed and stays away, one is back at once, and one is replaced by a release without slots."""
-    released(FIRST_RELEASE)
+    """One is killed and stays away, and one is back at once."""
     mirror = create(lab)
-    writer = lab[mirror.status(lab[1])["writer"]]
+    writer = lab[mirror.status(lab[1])["log_writer"]]
     second, third = [node for node in lab.nodes if node is not writer]
     loads = start_loads(lab.nodes, mirror.path, size_mb=8)
     before = copied(mirror, [writer, third])
@@ -130,12 +129,6 @@ def daemons_end_while_slots_are_used(lab: Lab) -> None:
     writer.start_clogd(OPTIONS)
     writes_go_on(mirror, loads, writer)
 
-    await_slot_writes(mirror, [second, third])
-    writer.check_clogd()
-    start_version(writer, FIRST_RELEASE)
-    writes_go_on(mirror, loads, writer)
-    wait_until(lambda: lab.read_log().region_count == REGIONS, "a header that a release without slots trusts")
-    assert "snapshot" not in writer.clogd_log()
     stop_loads(loads)
     assert_replicas_agree(lab)
     mirror.remove()

@@ -22,8 +22,8 @@ def show(node: Node, words: str) -> None:
 
 
 def summary(node: Node) -> str:
-    """The column DISKS of the only mirror."""
-    return node.clogctl_run("status").out.splitlines()[2].split()[-1]
+    """The column HEALTH of the only mirror."""
+    return node.clogctl_run("status").out.splitlines()[2].split()[3]
 
 
 def line_of(node: Node, subject: str) -> str:
@@ -42,7 +42,7 @@ def status_names_each_disk(lab: Lab) -> None:
     assert line_of(node, "leg 2").startswith("/dev/mapper/dleg1 copying, lacks ")
     show(node, "status")
     wait_well(mirror)
-    assert summary(node) == "ok"
+    assert summary(node) == "healthy"
     well = {subject: f"/dev/mapper/d{disk} in use, {disk_identity(disk)}"
             for subject, disk in (("leg 1", "leg0"), ("leg 2", "leg1"), ("log device", "log"))}
     assert {subject: line_of(node, subject) for subject in well} == well

@@ -37,7 +37,7 @@ def suspended_while_it_syncs(lab: Lab, rounds: int) -> None:
         wait_until(lambda: stayer.mirror_status("m").in_sync >= min(before.in_sync + 8, before.regions),
                    f"regions are copied while {left} is suspended")
         mirror.suspend()
-        assert [mirror.status(node)["recovering"] for node in lab.nodes] == [[]] * 3, "copies of suspended nodes"
+        assert [mirror.status(node)["resyncing"] for node in lab.nodes] == [[]] * 3, "copies of suspended nodes"
         count = copied(mirror, lab.nodes)
         time.sleep(RESTING_S / 4)
         assert copied(mirror, lab.nodes) == count, "a suspended mirror copies"
@@ -55,9 +55,9 @@ def hold_a_copy(lab: Lab, mirror: ClusterMirror, copier: Node, gate: Gate) -> in
     for node in lab.nodes:
         if node is not copier:
             mirror.create_on(node)
-    wait_until(lambda: any(entry["node"] == copier.ident for entry in mirror.status(copier)["recovering"]),
+    wait_until(lambda: any(entry["node"] == copier.ident for entry in mirror.status(copier)["resyncing"]),
                f"{copier} copies")
-    return next(entry["region"] for entry in mirror.status(copier)["recovering"] if entry["node"] == copier.ident)
+    return next(entry["region"] for entry in mirror.status(copier)["resyncing"] if entry["node"] == copier.ident)
 
 
 @scenario(tags=TAGS, variants={"flush": {"flush": True}, "noflush": {"flush": False}})
@@ -122,7 +122,7 @@ def suspended_while_a_node_joins(lab: Lab, rounds: int) -> None:
         for load in loads:
             load.verify(joiner)
         mirror.wait_in_sync()
-        assert mirror.status(joiner)["attached"] == [1, 2, 3]
+        assert mirror.status(joiner)["active_on"] == [1, 2, 3]
         assert_replicas_agree(lab)
     mirror.end()
 

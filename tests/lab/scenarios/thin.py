@@ -12,8 +12,6 @@ from lablib.host.san import San
 from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all, must, refusal
 from lablib.legs import LEGS, SOON, copied, hold_lock, lasting_state, start_daemon, start_daemons_anew, wait_well
 from lablib.node import Node
-from lablib.programs.clogd import SIGTERM
-from lablib.programs.released import BEFORE_1_0, TODAY, released
 from lablib.scenario import scenario
 
 NAMES = tuple(f"leg{number}" for number in range(4))
@@ -147,7 +145,7 @@ def thin_mirror_copies_what_was_written(lab: Lab) -> None:
     mirror.down()
 
 
-@scenario(**THIN | {"tags": ("san", "thin"), "timeout": 600}, san=San(arrays=(("leg0", "leg2"), ("leg1", "leg3"))))
+@scenario(**THIN | {"tags": ("labelled", "san", "thin"), "timeout": 600}, san=San(arrays=(("leg0", "leg2"), ("leg1", "leg3"))))
 def thin_luns_get_what_was_written(lab: Lab) -> None:
     """The arrays zero their LUNs by WRITE SAME, through multipath."""
     litter(lab)
@@ -182,7 +180,7 @@ def unzeroed_disk_gets_a_full_copy(lab: Lab, disk: str) -> None:
     mirror.down()
 
 
-@scenario(**SMALL | {"tags": ("san", "thin"), "thin": ()}, san=San(arrays=(("leg0", "leg2"), ("leg1", "leg3"))))
+@scenario(**SMALL | {"tags": ("labelled", "san", "thin"), "thin": ()}, san=San(arrays=(("leg0", "leg2"), ("leg1", "leg3"))))
 def blank_luns_give_a_blank_mirror(lab: Lab) -> None:
     """They begin to zero themselves and then fail. Nothing is left of the samples with which that was found."""
     start_daemons_anew(lab, options=SOON)
@@ -214,37 +212,6 @@ def all_counts_as_written_in_doubt(lab: Lab) -> None:
         wait_well(mirror)
         assert written_mb(mirror) >= 24, option
     assert_equal(mirror, LEGS)
-    mirror.down()
-
-
-@scenario(**SMALL | {"tags": ("upgrade", "thin")}, variants={"joins": {"joins": True}, "starts": {"joins": False}})
-def older_daemon_ends_the_write_map(lab: Lab, joins: bool) -> None:
-    """It joins the running mirror, or starts it alone. What it writes then reaches a leg that is added later."""
-    def install(node: Node, version: str) -> None:
-        assert node.kill_clogd(SIGTERM).status == 0
-        node.version = version
-        start_daemon(node, lasting_state, SOON)
-        wait_until(lambda: node.clogctl("status", "--json")["node"]["joined"], "it has the state")
-
-    released(BEFORE_1_0)
-    mirror = begin_small(lab)
-    older = lab.nodes[1:] if joins else lab.nodes
-    if not joins:
-        mirror.down()
-    for version in (BEFORE_1_0, TODAY):
-        for node in older:
-            install(node, version)
-        if not joins:
-            mirror.up()
-        mirror.wait_active(lab[2])
-        mirror.write(lab[2])
-        if not joins and version != TODAY:
-            mirror.down()
-    wait_well(mirror)
-    assert not has_map(mirror)
-    replace_first_leg(mirror, "/dev/mapper/dleg2")
-    assert_equal(mirror, ("leg1", "leg2"))
-    lab.each(mirror.verify)
     mirror.down()
 
 

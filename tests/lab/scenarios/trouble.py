@@ -12,7 +12,7 @@ from lablib.node import Node
 from lablib.scenario import scenario
 
 MAIL_EVENT = pathlib.Path(__file__).resolve().parents[3] / "monitoring/mail-event"
-NEEDS = {"tags": ("trouble",), "timeout": 400, "modules": ("dm_zero", "overlay")}
+NEEDS = {"tags": ("labelled", "trouble"), "timeout": 400, "modules": ("dm_zero", "overlay")}
 OK, CRITICAL = 0, 2
 MAIL_S = 120
 ABSENT = "is absent"

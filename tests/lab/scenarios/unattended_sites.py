@@ -77,7 +77,7 @@ class Sites:
         def is_whole(node: Node) -> bool:
             time.sleep(POLL_S)
             logs = status(node)["logs"]
-            return (len(logs) == 1 and logs[0]["attached"] == [1, 2] and not logs[0].get("resync_finishing")
+            return (len(logs) == 1 and logs[0]["active_on"] == [1, 2] and not logs[0].get("resync_finishing")
                     and node.clogctl_run("status").status == 0)
 
         wait_until(lambda: all(is_whole(node) for node in self.nodes), "both nodes use a whole mirror", ROUND_S)

@@ -19,7 +19,6 @@ from lablib.programs.released import RELEASES, SOURCE, TODAY, released
 from lablib.scenario import scenario
 
 TAGS = ("upgrade",)
-FIRST_RELEASE, *LATER_RELEASES = RELEASES     # the first has no failing legs, slots or module
 FIRST_WRITES = "--mark-ahead 0 --window 16"     # nearly every write is a first one, so that nodes use their slots
 REGIONS = 4096      # small ones, for the same reason
 WRITES = 50         # of each node, between two steps: the mirrors go on
@@ -129,7 +128,7 @@ class Upgrade:
         self.lab.assert_same("leg0", "leg1")
 
 
-@scenario(tags=TAGS, timeout=400, variants=variants([FIRST_RELEASE, *LATER_RELEASES]), only_in_full=LATER_RELEASES[1:-1])
+@scenario(tags=TAGS, timeout=400, variants=variants(RELEASES), only_in_full=RELEASES[:-1])
 def cluster_is_upgraded_and_goes_back(lab: Lab, release: str) -> None:
     """Node by node under verified writes, with suspends, copies and deaths while versions are mixed: nothing is lost."""
     fill_legs(lab)
@@ -146,7 +145,7 @@ def cluster_is_upgraded_and_goes_back(lab: Lab, release: str) -> None:
     upgrade.end()
 
 
-@scenario(tags=TAGS, timeout=400, variants=variants(LATER_RELEASES), only_in_full=LATER_RELEASES[:-1])
+@scenario(tags=TAGS, timeout=400, variants=variants(RELEASES), only_in_full=RELEASES[:-1])
 def upgrade_with_a_failed_leg_and_slots(lab: Lab, release: str) -> None:
     """Up and down again under verified writes. Each way, a leg fails and returns while versions are mixed and use slots."""
     first, second, third = lab.nodes
@@ -176,7 +175,7 @@ def upgrade_without_power(lab: Lab) -> ManagedMirror:
     return VersionMirror(lab, TODAY).create()
 
 
-@scenario(tags=TAGS, timeout=400, variants=variants(LATER_RELEASES), only_in_full=LATER_RELEASES[:-1])
+@scenario(tags=TAGS, timeout=400, variants=variants(RELEASES), only_in_full=RELEASES[:-1])
 def upgrade_after_a_crash_with_slots(lab: Lab, release: str) -> None:
     """Today's daemons read the slots that the release has written, and need not resync everything."""
     fill_legs(lab)
@@ -192,7 +191,7 @@ def upgrade_after_a_crash_with_slots(lab: Lab, release: str) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS, timeout=400, variants=variants(LATER_RELEASES), only_in_full=LATER_RELEASES[:-1])
+@scenario(tags=TAGS, timeout=400, variants=variants(RELEASES), only_in_full=RELEASES[:-1])
 def upgrade_after_a_crash_with_a_failed_leg(lab: Lab, release: str) -> None:
     """The first leg lacks data. Today's daemons learn that from what the release has stored."""
     fill_legs(lab)
@@ -212,7 +211,7 @@ def upgrade_after_a_crash_with_a_failed_leg(lab: Lab, release: str) -> None:
     mirror.end()
 
 
-@scenario(tags=(*TAGS, "module"), timeout=400, variants=variants(LATER_RELEASES), only_in_full=LATER_RELEASES[:-1])
+@scenario(tags=(*TAGS, "module"), timeout=400, variants=variants(RELEASES), only_in_full=RELEASES[:-1])
 def released_module_works_with_todays_daemon(lab: Lab, release: str) -> None:
     """A module stays loaded when the package is upgraded: verified writes, restarts of the daemon, a suspend, a resync."""
     sources = lab.rundir.file(f"sources-{release}")

@@ -2,14 +2,14 @@
 """Labelled mirrors under a release and today's version. A node has clogd and clogctl of the same one."""
 from lablib.cluster import Lab
 from lablib.clustered import wait_until
-from lablib.labelled import LabelledMirror, connect_all, must
+from lablib.labelled import COMMAND_S, LabelledMirror, connect_all, must
 from lablib.legs import LEGS, SOON, lasting_state, start_daemon, take_back, wait_well
 from lablib.load import await_more_writes, stop_loads
 from lablib.node import Node
 from lablib.programs.clogd import SIGTERM
-from lablib.programs.released import BEFORE_1_0, RECENT_RELEASES, TODAY, released
+from lablib.programs.released import RELEASES, TODAY, released
 from lablib.scenario import scenario
-from scenarios.labelled import A, NEEDS, OTHER, SOME_WRITES, begin, fail_leg, mend_leg, start_loads
+from scenarios.labelled import A, B, NEEDS, OTHER, SOME_WRITES, begin, fail_leg, mend_leg, start_loads
 from scenarios.upgrade import variants
 
 UPGRADE = {**NEEDS, "tags": ("upgrade", "labelled"), "timeout": 400}
@@ -36,6 +36,15 @@ def install(mirror: LabelledMirror, node: Node, version: str) -> None:
                "the former clogctl shows the mirror as active")
 
 
+def replace_leg(mirror: LabelledMirror, node: Node, leaving: str, coming: str) -> None:
+    """A daemon of 1.0 can forget the result of a replacement that has succeeded, so the legs have to show it."""
+    told = node.clogctl_run("leg", mirror.name, "replace", leaving, coming, "--force", timeout=COMMAND_S)
+    assert told.status == 0 or node.version != TODAY and "no longer knows how the nodes voted" in told.err, told
+    wanted = sorted((B, coming))
+    wait_until(lambda: all(sorted(leg["path"] for leg in mirror.status(each)["legs"]) == wanted for each in mirror.nodes),
+               "the new leg has taken the place of the old one", 90)
+
+
 def boot(lab: Lab, version: str) -> None:
     """After a power failure."""
     lab.each(Node.power_off)
@@ -44,13 +53,10 @@ def boot(lab: Lab, version: str) -> None:
     for node in lab.nodes:
         node.version = version
     lab.each(lambda node: start_daemon(node, lasting_state, SOON))
-    if version == BEFORE_1_0:
-        # It waits for a log that it does not know. A command that has waited gives up if another node then changes the legs.
-        must(lab[1], "up", "--boot")
     lab.each(lambda node: must(node, "up", "--boot"))
 
 
-@scenario(**UPGRADE | {"tags": (*UPGRADE["tags"], "qemu")}, variants=variants(RECENT_RELEASES))
+@scenario(**UPGRADE | {"tags": (*UPGRADE["tags"], "qemu")}, variants=variants(RELEASES), only_in_full=RELEASES[:-1])
 def labelled_mirror_is_upgraded_and_goes_back(lab: Lab, release: str) -> None:
     """Node by node under verified writes. While the versions differ, a leg fails and returns, and each version replaces one."""
     first, second, third = lab.nodes
@@ -65,8 +71,7 @@ def labelled_mirror_is_upgraded_and_goes_back(lab: Lab, release: str) -> None:
         install(mirror, second, version)
         mend_leg(lab, "leg1")
         take_back(mirror, third, 1 + [leg["state"] for leg in mirror.status(third)["legs"]].index("not in use"))
-        must(first, "leg", "data", "replace", leaving, coming, "--force")
-        wait_until(lambda: all(len(mirror.status(node)["legs"]) == 2 for node in lab.nodes), "the old leg has left", 90)
+        replace_leg(mirror, first, leaving, coming)
         mirror.wait_complete()
         install(mirror, third, version)
         await_more_writes(loads, SOME_WRITES)
@@ -76,11 +81,11 @@ def labelled_mirror_is_upgraded_and_goes_back(lab: Lab, release: str) -> None:
     mirror.assert_same_data()
 
 
-UPGRADED = {f"upgraded-from-{release}": {"release": release, "maker": release} for release in RECENT_RELEASES}
-DOWNGRADED = {f"downgraded-to-{release}": {"release": release, "maker": TODAY} for release in RECENT_RELEASES}
+UPGRADED = {f"upgraded-from-{release}": {"release": release, "maker": release} for release in RELEASES}
+DOWNGRADED = {f"downgraded-to-{release}": {"release": release, "maker": TODAY} for release in RELEASES}
 
 
-@scenario(**UPGRADE, variants=UPGRADED | DOWNGRADED, only_in_full=DOWNGRADED)
+@scenario(**UPGRADE, variants=UPGRADED | DOWNGRADED, only_in_full=[*list(UPGRADED)[:-1], *DOWNGRADED])
 def labelled_mirror_starts_at_boot(lab: Lab, release: str, maker: str) -> None:
     """One version makes a mirror, whose first leg fails. The other starts it at boot, and then the first one again."""
     released(release)

@@ -11,7 +11,7 @@ from lablib.legs import (copied, fail_disk, lasting_state, mend_disk, prepare, s
 from lablib.load import VerifiedLoad, await_more_writes, start_loads, stop_loads
 from lablib.node import Node
 from lablib.programs.kernel_module import load_module, module_loaded
-from lablib.programs.released import RECENT_RELEASES, TODAY, released
+from lablib.programs.released import RELEASES, TODAY, released
 from lablib.scenario import scenario
 from scenarios.node_death import LATE_LEG
 from scenarios.upgrade import start_version, variants
@@ -130,7 +130,7 @@ def extents_lose_nothing(lab: Lab) -> None:
 
 
 @scenario(default=False, timeout=400, tags=(*TAGS, "module", "upgrade"), modules=("dm_zero",),
-          variants=variants(RECENT_RELEASES))
+          variants=variants(RELEASES))
 def extents_outlive_a_change_of_the_daemon(lab: Lab, release: str) -> None:
     """A released daemon takes over from one that has lent extents, and works beside others that go on lending them."""
     released(release)

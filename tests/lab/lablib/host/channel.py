@@ -6,6 +6,8 @@ of the guest that is full once does not start again, so no more than WINDOW_BYTE
 """
 import itertools
 import json
+import re
+import shlex
 import socket
 import threading
 import time
@@ -16,6 +18,14 @@ from .patience import deadline, limit
 
 WINDOW_BYTES = 2048
 SIGKILL = 9
+# One program, by its path or as one of the most frequent, with plain or single-quoted words.
+SIMPLE_COMMAND = re.compile(r"(?:exec )?((?:/[\w./-]+|dmsetup|blockdev|fio|rm|touch)(?: (?:[\w ./:,=%+@-]|'[^']*')*)?)")
+
+
+def words_of(command: str) -> list[str]:
+    """Empty if it needs a shell. The shell would be a fifth of what a short command costs a node."""
+    match = SIMPLE_COMMAND.fullmatch(command)
+    return shlex.split(match[1]) if match else []
 
 
 class Result(NamedTuple):
@@ -87,7 +97,7 @@ class Channel:
         handle = Handle(self, next(self.idents), command)
         self.handles[handle.ident] = handle
         try:
-            self.send({"id": handle.ident, "run": command})
+            self.send({"id": handle.ident, "run": command, "words": words_of(command)})
         except NodeDown:
             self.handles.pop(handle.ident, None)
             raise

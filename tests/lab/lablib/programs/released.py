@@ -10,9 +10,8 @@ SOURCE = os.path.join(os.path.dirname(__file__), "../../../released/source")
 PROGRAMS = ("clogd", "clogctl")
 TODAY = "today"     # a version is this, or the commit of a release
 RELEASES = run_tool([SOURCE, "--list"]).split()
-# The last release that keeps the log of a labelled mirror on one leg, has no write map, and uses only libqb's socket.
+# A release that cannot run beside today's programs, and whose mirrors must still open. Their log is on one leg.
 BEFORE_1_0 = "91722f63"
-RECENT_RELEASES = RELEASES[RELEASES.index(BEFORE_1_0):]
 
 
 def released(release: str) -> str:
