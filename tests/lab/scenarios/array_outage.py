@@ -31,7 +31,7 @@ def lacks_leg_and_log(node: Node) -> bool:
 
 @scenario(tags=("legs", "leg-outages"), modules=("dm_zero",), timeout=300,
           variants={"on-all-nodes": {"failing": LEGS[0], "on_all": True}, "on-one-node": {"failing": LEGS[1], "on_all": False}},
-          only_in_full=("on-all-nodes",))
+          default=False)
 def array_fails(lab: Lab, failing: str, on_all: bool) -> None:
     """All nodes write to all mirrors meanwhile, without an error. When it is back, all its disks are used again."""
     prepare(lab, options=SOON)

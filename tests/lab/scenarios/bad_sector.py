@@ -91,8 +91,7 @@ def is_copied(mirror: ClusterMirror, regions_left: int) -> bool:
 
 @scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, tags=("legs",), modules=("dm_zero",),
           timeout=300, variants={f"{speed}-{count}-legs": {"limit": limit, "legs": LEGS[:count]}
-                                 for speed, limit in (("slow", "1M"), ("fast", "none")) for count in (2, 3)},
-          only_in_full=("slow-3-legs", "fast-2-legs"))
+                                 for speed, limit in (("slow", "1M"), ("fast", "none")) for count in (2, 3)}, default=False)
 def bad_sector_costs_itself_only(lab: Lab, limit: str, legs: Sequence[str]) -> None:
     """No node reads another leg's data there, all other regions get in sync, and a write heals it."""
     prepare(lab, legs)
@@ -120,7 +119,7 @@ def bad_sector_costs_itself_only(lab: Lab, limit: str, legs: Sequence[str]) -> N
     assert_replicas_agree(lab)
 
 
-@scenario(tags=("legs",), modules=("dm_zero",), timeout=180)
+@scenario(tags=("legs",), modules=("dm_zero",), timeout=180, default=False)
 def daemons_restart_beside_a_bad_sector(lab: Lab) -> None:
     """Their kernels have met it, and read no leg that lacks data while they meet new daemons."""
     prepare(lab, LEGS[:2])
@@ -137,7 +136,7 @@ def daemons_restart_beside_a_bad_sector(lab: Lab) -> None:
     mirror.remove()
 
 
-@scenario(nodes=3, tags=("legs",), modules=("dm_zero",), timeout=180)
+@scenario(nodes=3, tags=("legs",), modules=("dm_zero",), timeout=180, default=False)
 def bad_sector_is_read_in_the_resync_after_a_crash(lab: Lab) -> None:
     """A table that was loaded meanwhile reads nothing from the first leg after that, until clogd reloads it."""
     reader, victim = lab[1], lab[3]

@@ -95,7 +95,7 @@ def san_array_loses_its_cache(lab: Lab) -> None:
     assert_nothing_is_lost(mirror)
 
 
-@scenario(**SAN, san=San(arrays=ARRAYS, unexported=("other",), multipath=False))
+@scenario(**SAN, san=San(arrays=ARRAYS, unexported=("other",), multipath=False), default=False)
 def san_lun_changes_without_multipath(lab: Lab) -> None:
     """The first leg reports a reset after a write. Then it is the last leg, and another volume is in its place for a while."""
     mirror = create_on_san(lab)

@@ -143,7 +143,7 @@ def commands_on_a_resync(lab: Lab) -> None:
     lab.assert_same("leg0", "leg1")
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def commands_without_quorum(lab: Lab) -> None:
     """A node that is cut off says that its logs are frozen and why; with the others again all is well."""
     start_daemons(lab)
@@ -174,7 +174,7 @@ def commands_without_quorum(lab: Lab) -> None:
     mirror.remove()
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def commands_on_a_failed_log_device(lab: Lab) -> None:
     """The log device fails: status, check and metrics name it, and what to do."""
     start_daemons(lab)
@@ -199,7 +199,7 @@ def commands_on_a_failed_log_device(lab: Lab) -> None:
     mirror.remove()
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def commands_on_a_node_to_be_fenced(lab: Lab) -> None:
     """With fencing on, a dead writer is named until `clogctl fenced` says that it is gone; then its regions are copied."""
     fill_legs(lab)
@@ -250,7 +250,7 @@ def pictures_and_terminals(lab: Lab) -> None:
     mirror.remove()
 
 
-@scenario(tags=TAGS, nodes=1, corosync=False)
+@scenario(tags=TAGS, nodes=1, corosync=False, default=False)
 def completion_offers_what_there_is(lab: Lab) -> None:
     """bash completes commands, options, levels, files, and the names of this node's mirrors."""
     node = lab[1]
@@ -264,7 +264,7 @@ def completion_offers_what_there_is(lab: Lab) -> None:
     mirror.remove()
 
 
-@scenario(tags=TAGS, nodes=1, corosync=False)
+@scenario(tags=TAGS, nodes=1, corosync=False, default=False)
 def flight_recorder_and_log_level(lab: Lab) -> None:
     """The recorder has what the log left out; the level changes while the daemon runs, and wrong ones are refused."""
     node = lab[1]
@@ -324,7 +324,7 @@ def table_lines(lab: Lab) -> None:
     node.dm_remove_mirror("m")
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def strangers_get_no_command(lab: Lab) -> None:
     """Another user is refused by each command that asks the daemon, and changes nothing; help is for everybody."""
     node = lab[1]
@@ -366,7 +366,7 @@ def status_of_a_thousand_logs(lab: Lab) -> None:
     node.run("dmsetup remove_all", 60)
 
 
-@scenario(tags=TAGS, nodes=1, corosync=False)
+@scenario(tags=TAGS, nodes=1, corosync=False, default=False)
 def names_of_any_letters(lab: Lab) -> None:
     """A device is found by the name that was typed; what a UUID holds reaches no terminal as a command."""
     node = lab[1]

@@ -124,7 +124,7 @@ def one_of_two_legs_is_copied_only_by_name(lab: Lab) -> None:
     mirror.down()
 
 
-@scenario(**NEEDS, variants={"leg": {"returns": True}, "spare": {"returns": False}})
+@scenario(**NEEDS, variants={"leg": {"returns": True}, "spare": {"returns": False}}, only_in_full=("spare",))
 def differences_hold_back_a(lab: Lab, returns: bool) -> None:
     """A third leg that works again, or its spare, is not resynced until the other two are equal."""
     mirror, node = create(lab, (A, B, C), "--spare", D), lab[1]

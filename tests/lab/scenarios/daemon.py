@@ -36,7 +36,7 @@ def one_daemon_a_node(lab: Lab) -> None:
     assert node.clogctl_run("status").status == 2
 
 
-@scenario(nodes=1, tags=("daemon",))
+@scenario(nodes=1, tags=("daemon",), default=False)
 def cluster_thread_runs_before_others(lab: Lab) -> None:
     """It has real-time priority, unless `realtime` is off, and so has what writes its messages; no other thread or process."""
     node = lab[1]
@@ -48,7 +48,7 @@ def cluster_thread_runs_before_others(lab: Lab) -> None:
         node.kill_clogd(SIGTERM)
 
 
-@scenario(nodes=1, tags=("daemon",))
+@scenario(nodes=1, tags=("daemon",), default=False)
 def standalone_mirror_works(lab: Lab) -> None:
     """Without Corosync: a mirror with each log syncs, takes writes, and shows its device's name."""
     node = lab[1]
@@ -63,7 +63,7 @@ def standalone_mirror_works(lab: Lab) -> None:
     lab.assert_same("leg0", "leg1")
 
 
-@scenario(nodes=1, tags=("daemon",), timeout=180)
+@scenario(nodes=1, tags=("daemon",), timeout=180, default=False)
 def killed_daemon_comes_back_under_writes(lab: Lab) -> None:
     """SIGKILL and a restart under load: the kernel finds the new daemon and the writes go on."""
     node = lab[1]
@@ -80,7 +80,7 @@ def killed_daemon_comes_back_under_writes(lab: Lab) -> None:
     lab.assert_same("leg0", "leg1")
 
 
-@scenario(nodes=1, tags=("daemon",))
+@scenario(nodes=1, tags=("daemon",), default=False)
 def stopped_daemon_leaves_a_clean_log(lab: Lab) -> None:
     """SIGTERM lets go of what is marked, and ends with 0."""
     node = lab[1]
@@ -143,7 +143,7 @@ def corosync_dies_and_comes_back(lab: Lab) -> None:
     lab.assert_same("leg0", "leg1")
 
 
-@scenario(nodes=1, tags=("daemon",))
+@scenario(nodes=1, tags=("daemon",), default=False)
 def strangers_on_the_socket_change_nothing(lab: Lab) -> None:
     """Datagrams of other programs to the connector's group are counted, and a mirror goes on."""
     node = lab[1]

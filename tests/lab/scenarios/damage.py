@@ -178,7 +178,7 @@ def enlarge_again(mirror, sectors: int, offset: int) -> None:
     must(lab[1], "verify", "--full", mirror.name)
 
 
-@scenario(**NEEDS | {"tags": ("damage",)})
+@scenario(**NEEDS | {"tags": ("damage",)}, default=False)
 def changed_leg_stays_out_of_a_table(lab: Lab) -> None:
     """A leg returns claimed, read-only, with larger sectors or too small, or shrinks in use. So does the log device."""
     prepare(lab, options=SOON, wwids=True)

@@ -107,7 +107,7 @@ def mirror_without_labels_takes_no_discards(lab: Lab) -> None:
     assert_refused_by_table(node, "m")
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def discards_end_with_an_upgrade(lab: Lab) -> None:
     """Also for a volume that is on the mirror already. The release can take the devices over again, and change them."""
     node = begin(lab, WITH_DISCARDS)

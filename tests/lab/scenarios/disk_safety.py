@@ -87,14 +87,14 @@ def assert_spare_is_the_winners(lab: Lab, winner: ManagedMirror, loser: ManagedM
     lab.assert_same(f"{winner.name}0", "spare")
 
 
-@scenario(**CLUSTER)
+@scenario(**CLUSTER, default=False)
 def mirrors_share_a_spare(lab: Lab) -> None:
     """One mirror gets it, and the other one says why it does not."""
     fill_legs(lab, SHARED[:4])
     assert_spare_is_the_winners(lab, *compete_for_spare(lab, lab.nodes, lab.nodes))
 
 
-@scenario(**CLUSTER)
+@scenario(**CLUSTER, default=False)
 def mirrors_on_different_nodes_share_a_spare(lab: Lab) -> None:
     """They hold only zeros, so the spare still looks empty. Then all nodes restart, and the other mirror starts first."""
     winner, loser = compete_for_spare(lab, lab.nodes[:1], lab.nodes[1:])
@@ -134,7 +134,7 @@ def with_large_sectors(node: Node, disk: str) -> str:
     return node.run(f"losetup --find --show --sector-size 4096 {node.device(disk)}").out.strip()
 
 
-@scenario(**ALONE)
+@scenario(**ALONE, default=False)
 def spares_that_are_not_free_are_left_alone(lab: Lab) -> None:
     """One has a file system, one data without a signature, one larger sectors. Erased as advised, the second is used."""
     prepare(lab, options=STANDALONE)
@@ -163,7 +163,7 @@ def spares_that_are_not_free_are_left_alone(lab: Lab) -> None:
     node.run("losetup --detach-all")
 
 
-@scenario(**ALONE)
+@scenario(**ALONE, default=False)
 def disk_with_larger_sectors_is_no_leg(lab: Lab) -> None:
     """Neither by hand nor in the place of a leg. It may be the log device: that does not change the mirror's sectors."""
     prepare(lab, options=STANDALONE)
@@ -188,7 +188,7 @@ def disk_with_larger_sectors_is_no_leg(lab: Lab) -> None:
     node.run("losetup --detach-all")
 
 
-@scenario(**ALONE)
+@scenario(**ALONE, default=False)
 def file_system_in_the_place_of_a_leg_is_known_by_its_uuid(lab: Lab) -> None:
     """One that mkfs has made in the same way is left alone; an old copy of the mirror's own gets everything."""
     prepare(lab, options=STANDALONE)
@@ -221,7 +221,7 @@ def refuse_writes(node: Node, disk: str) -> None:
     node.dm_resume(f"d{disk}")
 
 
-@scenario(**ALONE, variants={"leg": {"disk": "leg1"}, "log": {"disk": "log"}}, only_in_full=("log",))
+@scenario(**ALONE, variants={"leg": {"disk": "leg1"}, "log": {"disk": "log"}}, default=False)
 def unwritable_disk_is_tried_ever_more_rarely(lab: Lab, disk: str) -> None:
     """Probes do not write to it. It is taken back, fails, and then has to wait longer; it is used when it works."""
     prepare(lab, options=STANDALONE)
@@ -252,7 +252,7 @@ STATE = "/run/state"
 @scenario(modules=("dm_zero",), tags=("legs", "disk-safety"), timeout=180, disks=CLUSTER["disks"],
           variants={"var-is-full": {"spoil": f"! cat /dev/zero >{STATE}/filler", "repair": f"rm {STATE}/filler"},
                     "a-save-fails": {"spoil": f"cd {STATE}/legs && for file in ????????????????; do mkdir $file.new; done",
-                                     "repair": f"rmdir {STATE}/legs/*.new"}})
+                                     "repair": f"rmdir {STATE}/legs/*.new"}}, only_in_full=("a-save-fails",))
 def first_leg_stays_while(lab: Lab, spoil: str, repair: str) -> None:
     """No write ends without the first leg before each node has saved that, and the status names the node that cannot."""
     lab.each(lambda node: node.run(f"mkdir -p {STATE} && mount -t tmpfs -o size=256k none {STATE}"))
@@ -281,7 +281,7 @@ def first_leg_stays_while(lab: Lab, spoil: str, repair: str) -> None:
 
 @scenario(nodes=1, corosync=False, modules=("dm_zero",), tags=("san", "disk-safety"), timeout=180,
           disks={"leg0": "16M", "leg1": "16M", "other": "16M", "log": "4M"},
-          san=San(arrays=(("leg0", "log"), ("leg1", "other")), multipath=False, unexported=("other",)))
+          san=San(arrays=(("leg0", "log"), ("leg1", "other")), multipath=False, unexported=("other",)), default=False)
 def san_other_lun_has_the_number_of_a_leg(lab: Lab) -> None:
     """A rescan changes the WWID of the disk in place: the new LUN gets everything, not only what the leg has missed."""
     fill_legs(lab)

@@ -42,7 +42,7 @@ def resync_ends_under_endless_writes(lab: Lab, jobs: int) -> None:
     resync_under_writes(lab, jobs, region_kib=512, hot_region=100)
 
 
-@scenario(tags=("recovery",), timeout=240, disks={"leg0": "512M", "leg1": "512M", "log": "4M"})
+@scenario(tags=("recovery",), timeout=240, disks={"leg0": "512M", "leg1": "512M", "log": "4M"}, default=False)
 def resync_ends_under_endless_writes_to_a_large_region(lab: Lab) -> None:
     """The same with a region whose copy takes more than two seconds."""
     lab.each(lambda node: node.limit_writes("leg1", 30))

@@ -30,7 +30,7 @@ def can_write(node: Node, leg: str) -> bool:
 
 
 @scenario(nodes=3, **NEEDS, memory="384M", disks={"leg0": "16M", "leg1": "16M"},
-          san=San(arrays=(("leg0",), ("leg1",)), multipath=False))
+          san=San(arrays=(("leg0",), ("leg1",)), multipath=False), default=False)
 def reservations_that_fence_nothing(lab: Lab) -> None:
     """A leg that is left out and an array that has lost its reservations fail the check, and confirm no fencing."""
     first, second = (lab[1].device(leg) for leg in LEGS)
@@ -54,7 +54,7 @@ def reservations_that_fence_nothing(lab: Lab) -> None:
 
 
 @scenario(nodes=2, **NEEDS | {"tags": ("fence-command",)}, disks={"leg0": "16M", "leg1": "16M"},
-          san=San(arrays=(("leg0",), ("leg1",)), multipath=False))
+          san=San(arrays=(("leg0",), ("leg1",)), multipath=False), default=False)
 def node_is_unfenced_without_an_array(lab: Lab) -> None:
     """It can write to the other array at once, and to the missing one when that is back."""
     files = f"agent = fence_scsi\ndevices = {','.join(lab[1].device(leg) for leg in LEGS)}\nplug = NODE"
@@ -68,7 +68,7 @@ def node_is_unfenced_without_an_array(lab: Lab) -> None:
     wait_until(lambda: can_write(lab[2], "leg0"), "the node is registered with the array that is back", FENCING_S)
 
 
-@scenario(nodes=3, **NEEDS, disks={"leg0": "16M", "leg1": "16M", "pill": "4M"}, memory="384M")
+@scenario(nodes=3, **NEEDS, disks={"leg0": "16M", "leg1": "16M", "pill": "4M"}, memory="384M", default=False)
 def sbd_that_does_not_run(lab: Lab) -> None:
     """The check fails although the node has a slot. With sbd it passes, and the node is reset whatever power_timeout says."""
     sbd = f"sbd -d {lab[1].device('pill')}"

@@ -80,7 +80,7 @@ def await_pacemaker(node: Node, online: int) -> None:
                f"{online} nodes are online in Pacemaker", CLUSTER_S)
 
 
-@scenario(nodes=3, memory=pacemaker.MEMORY, modules=pacemaker.MODULES, tags=(*TAGS, "pacemaker"), timeout=300)
+@scenario(nodes=3, memory=pacemaker.MEMORY, modules=pacemaker.MODULES, tags=(*TAGS, "pacemaker"), timeout=300, default=False)
 def pacemakers_fencing_counts_without_agents(lab: Lab) -> None:
     """An administrator fences a node, which later returns and is partitioned. The first fencing does not count again."""
     one, _, three = lab.nodes

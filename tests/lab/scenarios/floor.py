@@ -29,7 +29,7 @@ def stop_floor(node: Node, handle: Handle) -> int:
     return int(node.run("tail -n 1 /run/lab/floor.log").out.split()[0])
 
 
-@scenario(nodes=1, corosync=False, tags=("selftest",))
+@scenario(nodes=1, corosync=False, tags=("selftest",), default=False)
 def userspace_mirror_works_with_any_responder(lab: Lab) -> None:
     """Every table form of a clustered log, and a responder that comes back after it was away."""
     node = lab[1]

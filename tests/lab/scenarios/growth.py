@@ -61,7 +61,7 @@ def finish(lab: Lab, mirror: ManagedMirror, loads: list[VerifiedLoad]) -> None:
     assert_replicas_agree(lab)
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def mirror_grows_while_it_is_being_split(lab: Lab) -> None:
     """Node 2 reloads while clogd has suspended its mirror for the resync that node 1 has caused."""
     mirror, loads = begin(lab, lab.nodes)
@@ -73,7 +73,7 @@ def mirror_grows_while_it_is_being_split(lab: Lab) -> None:
     finish(lab, mirror, loads)
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def mirror_grows_while_a_leg_is_being_dropped(lab: Lab) -> None:
     """Two nodes reload above suspended helper devices. On node 1 the suspend waits for writes; node 2 has none."""
     mirror, loads = begin(lab, [lab[1], lab[3]])
@@ -93,7 +93,7 @@ def mirror_grows_while_a_leg_is_being_dropped(lab: Lab) -> None:
     assert changes == 1, "the mirror was joined again while only node 3 had the new part"
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def degraded_mirror_is_shrunk_after_growth(lab: Lab) -> None:
     """clogd derives its tables from the administrator's shorter one, and does not bring back the size of `clogctl grow`."""
     prepare(lab, LEGS, options=SOON)

@@ -87,7 +87,7 @@ def start_on_san(lab: Lab, options: str) -> tuple[ManagedMirror, list[VerifiedLo
     return mirror, loads
 
 
-@scenario(**SAN)
+@scenario(**SAN, default=False)
 def san_array_is_given_up(lab: Lab) -> None:
     """The array with leg 1 and the log is switched off, with the default timeout. All nodes name both, and go on."""
     mirror, loads = start_on_san(lab, SOON)
@@ -113,7 +113,7 @@ def san_array_is_given_up(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(**SAN)
+@scenario(**SAN, default=False)
 def san_all_arrays_hang(lab: Lab) -> None:
     """Both arrays go, some seconds apart, and return so. Writes pause, and none fails, though the daemons are restarted."""
     mirror, loads = start_on_san(lab, f"{SOON} --disk-timeout 15s")
@@ -137,7 +137,7 @@ def san_all_arrays_hang(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(**SAN)
+@scenario(**SAN, default=False)
 def san_daemons_die_while_an_array_is_given_up(lab: Lab) -> None:
     """All daemons are killed while multipath lets I/O fail. It queues again without them, and the next ones go on."""
     mirror, loads = start_on_san(lab, QUICK)
@@ -192,7 +192,7 @@ def start_on_parts(lab: Lab, count: int, options: str) -> tuple[list[QueueingDis
     return disks, mirrors
 
 
-@scenario(**LOCAL)
+@scenario(**LOCAL, default=False)
 def shared_multipath_device_hangs(lab: Lab) -> None:
     """It keeps queueing while it has another mirror's last leg, or an open volume. Afterwards both mirrors give it up."""
     (disk, _), mirrors = start_on_parts(lab, 2, QUICK)
@@ -256,7 +256,7 @@ def stuck_probes(node: Node) -> list[str]:
     return node.run("ps -e -o state=,pid=,args= | awk '$1 == \"D\" && $3 == \"clogd-disk\" { print $2 }'").out.split()
 
 
-@scenario(**LOCAL)
+@scenario(**LOCAL, default=False)
 def hang_that_cannot_be_ended(lab: Lab) -> None:
     """A suspended leg on one node is named with its cure. It stays in use, the other node goes on, and probes do not pile up."""
     fill_legs(lab)

@@ -147,13 +147,13 @@ def check_file_system_is_hidden(lab: Lab) -> None:
     assert kernel_name(node, node.device("leg1")) not in claims(node)
 
 
-@scenario(**NEEDS, san=San(arrays=ARRAYS))
+@scenario(**NEEDS, san=San(arrays=ARRAYS), default=False)
 def partitions_of_multipath_legs_are_hidden(lab: Lab) -> None:
     """No partition map, volume group or MD array starts from a leg, until the leg is released."""
     check_partitions_are_hidden(lab, {"kpartx", "lvm", "md"})
 
 
-@scenario(**NEEDS, san=San(arrays=ARRAYS, multipath=False))
+@scenario(**NEEDS, san=San(arrays=ARRAYS, multipath=False), default=False)
 def partitions_of_plain_legs_are_hidden(lab: Lab) -> None:
     """The same without multipath, where the kernel makes the partitions."""
     check_partitions_are_hidden(lab, {"lvm", "md"})
@@ -181,7 +181,7 @@ def check_partitions_are_hidden(lab: Lab, unless_hidden: set[str]) -> None:
     node.power_off()
 
 
-@scenario(**NEEDS, san=San(arrays=ARRAYS))
+@scenario(**NEEDS, san=San(arrays=ARRAYS), default=False)
 def volume_legs_are_hidden(lab: Lab) -> None:
     """Legs that are logical volumes keep their names and lose the file system's links; their group is not hidden."""
     node = lab[1]
@@ -200,7 +200,7 @@ def volume_legs_are_hidden(lab: Lab) -> None:
     assert properties(node, node.device("leg0"))["ID_FS_TYPE"] == "LVM2_member"
 
 
-@scenario(**NEEDS, san=San(arrays=ARRAYS))
+@scenario(**NEEDS, san=San(arrays=ARRAYS), default=False)
 def group_on_split_mirror_is_seen_once(lab: Lab) -> None:
     """LVM, blkid and udev skip the internal devices, also after clogd has resumed one."""
     node = lab[1]
@@ -228,7 +228,7 @@ def group_on_split_mirror_is_seen_once(lab: Lab) -> None:
     assert not helpers(node), "the unit of docs/tables.md has left devices that hold the legs"
 
 
-@scenario(**NEEDS, san=San(arrays=ARRAYS))
+@scenario(**NEEDS, san=San(arrays=ARRAYS), default=False)
 def mirror_of_another_user_is_read(lab: Lab) -> None:
     """With the capabilities of its unit, clogd reads a mirror whose device node only another user may open."""
     node = lab[1]

@@ -95,7 +95,7 @@ def renumber_luns(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(**NEEDS, san=San(arrays=ARRAYS, multipath=False, unexported=("empty",)))
+@scenario(**NEEDS, san=San(arrays=ARRAYS, multipath=False, unexported=("empty",)), default=False)
 def san_luns_return_under_other_numbers(lab: Lab) -> None:
     """The mirror takes its leg and its log device back under verified writes, and leaves an empty LUN in their place alone."""
     renumber_luns(lab)
@@ -107,7 +107,8 @@ def san_multipath_devices_return_under_other_numbers(lab: Lab) -> None:
     renumber_luns(lab)
 
 
-@scenario(**NEEDS | {"nodes": 1, "corosync": False}, san=San(arrays=ARRAYS, multipath=False, unexported=("empty",)))
+@scenario(**NEEDS | {"nodes": 1, "corosync": False}, san=San(arrays=ARRAYS, multipath=False, unexported=("empty",)),
+          default=False)
 def san_last_leg_returns_as_another_device(lab: Lab) -> None:
     """It cannot be dropped, so the table still has its dead device. Writes wait, and go on when the LUN is back."""
     fill_legs(lab)
@@ -167,7 +168,7 @@ def san_node_without_disks_holds_up_nobody(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(**ONE_ARRAY | {"tags": (*ONE_ARRAY["tags"], "labelled")})
+@scenario(**ONE_ARRAY | {"tags": (*ONE_ARRAY["tags"], "labelled")}, default=False)
 def san_node_without_disks_holds_up_nobody_labelled(lab: Lab) -> None:
     """The same with a labelled mirror."""
     start_daemons_anew(lab, lasting_state, SOON)

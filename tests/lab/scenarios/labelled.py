@@ -478,7 +478,7 @@ def allow_saves(lab: Lab) -> None:
                "the witness files are no longer truncated")
 
 
-@scenario(**NEEDS, timeout=240)
+@scenario(**NEEDS, timeout=240, default=False)
 def labelled_leg_is_rolled_back_while_saves_fail(lab: Lab) -> None:
     """No node has saved how far the labels have got, so the leg does not start alone. The other one shows the rollback."""
     mirror = create_with_failing_saves(lab)
@@ -494,7 +494,7 @@ def labelled_leg_is_rolled_back_while_saves_fail(lab: Lab) -> None:
     assert_needs_second_leg(mirror)
 
 
-@scenario(**NEEDS, timeout=240)
+@scenario(**NEEDS, timeout=240, default=False)
 def labelled_mirror_is_forced_once_after_saves_fail(lab: Lab) -> None:
     """No node could notice a rollback of both legs, so the administrator has to rule that out."""
     mirror = create_with_failing_saves(lab)

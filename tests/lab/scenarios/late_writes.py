@@ -116,7 +116,7 @@ def hold_up(lab: Lab, disk: str, words: Sequence[str], rivals: Sequence[Sequence
     assert not is_claimed(lab, disk)
 
 
-@scenario(**NEEDS | {"timeout": 500})
+@scenario(**NEEDS | {"timeout": 500}, default=False)
 def each_writing_command_keeps_its_disks(lab: Lab) -> None:
     """Each command that writes to a disk is held up, against the commands that could take that disk, and is then repeated."""
     def taking(disk: str) -> list[tuple[str, ...]]:

@@ -80,7 +80,7 @@ def failed_leg_waits_for_fencing(lab: Lab) -> None:
     assert_nothing_is_lost(mirror, loads, last)
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def returning_leg_waits_for_fencing(lab: Lab) -> None:
     """A writer dies while the first leg is missing. The others write on, but take the leg back only after its fencing."""
     mirror, (_, *loads) = start_writing(lab)
@@ -101,7 +101,7 @@ def returning_leg_waits_for_fencing(lab: Lab) -> None:
     assert_nothing_is_lost(mirror, loads, last)
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def writes_do_not_wait_for_fencing(lab: Lab) -> None:
     """With all legs working, the others can overwrite what a dead node had marked, also after all were suspended at once."""
     mirror, (_, *loads) = start_writing(lab)

@@ -105,7 +105,7 @@ def write_unequal_legs(lab: Lab, mirror: ManagedMirror) -> None:
     assert lab.compare(*LEGS), "the legs are equal: this proves nothing"
 
 
-@scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=180))
+@scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=180), default=False)
 def log_device_that_missed_writes_is_not_trusted(lab: Lab, rounds: int) -> None:
     """It fails, all write on and lose their power, and it is back and says that all is clean: everything is copied."""
     prepare(lab, state=lasting_state)
@@ -195,7 +195,7 @@ def reload_all_tables(lab: Lab, mirror: ManagedMirror, _victim: Node, _loads: li
           variants={"a-node-dies": {"lose": lose_node}, "a-daemon-is-killed": {"lose": lose_daemon},
                     "most-nodes-die": {"lose": lose_most_nodes}, "the-network-fails": {"lose": lose_network},
                     "a-table-is-reloaded": {"lose": reload_table}, "all-tables-are-reloaded": {"lose": reload_all_tables}},
-          only_in_full=("a-daemon-is-killed", "most-nodes-die", "the-network-fails", "all-tables-are-reloaded"))
+          default=False)
 def legs_change_while(lab: Lab, lose, rounds: int) -> None:
     """A leg fails, and something else fails or tables are reloaded while all change legs: all go on, and take it back."""
     prepare(lab, state=lasting_state)
@@ -218,7 +218,7 @@ def legs_change_while(lab: Lab, lose, rounds: int) -> None:
     finish(lab, mirror)
 
 
-@scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=120))
+@scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=120), default=False)
 def different_legs_fail_on_different_nodes(lab: Lab, rounds: int) -> None:
     """One leg stays in use. Who does not reach it waits, without an error, until it does; the others write on."""
     prepare(lab)
@@ -249,8 +249,7 @@ def different_legs_fail_on_different_nodes(lab: Lab, rounds: int) -> None:
 
 @scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=120),
           variants={"": {"lost": ()}, "without-the-log-device": {"lost": ("log",)},
-                    "without-the-other-disks": {"lost": (LEGS[1], "log")}},
-          only_in_full=("without-the-log-device",))
+                    "without-the-other-disks": {"lost": (LEGS[1], "log")}}, default=False)
 def leg_fails_for_a_moment(lab: Lab, lost: tuple[str, ...], rounds: int) -> None:
     """On one node, which may have lost other disks before: its kernel holds writes until it has another table."""
     prepare(lab, options=SOON)
@@ -287,7 +286,7 @@ def leg_fails_for_a_moment(lab: Lab, lost: tuple[str, ...], rounds: int) -> None
     lab.note(f"a write waited {statistics.median(pauses):.2f} s (median), {max(pauses):.2f} s at most")
 
 
-@scenario(tags=TAGS, modules=MODULES, timeout=180)
+@scenario(tags=TAGS, modules=MODULES, timeout=180, default=False)
 def leg_fails_beside_a_forgotten_table(lab: Lab) -> None:
     """Somebody has loaded one and never resumed: writes wait, status and journal say where and why, and then all go on."""
     prepare(lab)
@@ -346,7 +345,7 @@ def last_complete_leg_fails_as_well(lab: Lab, rounds: int) -> None:
     finish(lab, mirror)
 
 
-@scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=180))
+@scenario(tags=TAGS, modules=MODULES, timeout=60, rounds=Rounds(default=1, full=20, timeout_s=180), default=False)
 def power_fails_while_a_leg_is_missing(lab: Lab, rounds: int) -> None:
     """All write without a leg and lose their power; with both disks back, the one that has the writes is the source."""
     prepare(lab, state=lasting_state)
@@ -367,7 +366,7 @@ def power_fails_while_a_leg_is_missing(lab: Lab, rounds: int) -> None:
     finish(lab, mirror)
 
 
-@scenario(tags=TAGS, modules=MODULES, timeout=180, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
+@scenario(tags=TAGS, modules=MODULES, timeout=180, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO), default=False)
 def node_returns_after_the_others_have_stopped(lab: Lab) -> None:
     """It was cut off when their first leg failed. Its waiting writes go to their leg, and it reads what they wrote."""
     prepare(lab)
@@ -391,7 +390,7 @@ def node_returns_after_the_others_have_stopped(lab: Lab) -> None:
     finish(lab, mirror)
 
 
-@scenario(tags=TAGS, modules=MODULES, timeout=180, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
+@scenario(tags=TAGS, modules=MODULES, timeout=180, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO), default=False)
 def node_returns_after_the_resync_has_ended(lab: Lab) -> None:
     """Its reads still go past the mirror, and its writes wait below. It changes to the plain mirror of the others."""
     prepare(lab)
@@ -412,7 +411,7 @@ def node_returns_after_the_resync_has_ended(lab: Lab) -> None:
     finish(lab, mirror)
 
 
-@scenario(tags=TAGS, modules=MODULES, timeout=120)
+@scenario(tags=TAGS, modules=MODULES, timeout=120, default=False)
 def mirror_is_resumed_without_its_daemon(lab: Lab) -> None:
     """The daemon died while the mirror was suspended. Nobody gives up the leg that it reads before a daemon is back."""
     prepare(lab)

@@ -51,7 +51,7 @@ def on_one_after_the_other(lab: Lab, number: int, paths: dict[int, str]) -> list
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
           rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO),
           variants={"": {}, "that-failed": {"fails": True, "give": on_all_at_once},
-                    "that-is-the-first": {"number": 1, "give": on_one_after_the_other}}, only_in_full=("",))
+                    "that-is-the-first": {"number": 1, "give": on_one_after_the_other}}, only_in_full=("", "that-failed"))
 def leg_is_replaced(lab: Lab, number: int = 2, fails: bool = False, give: Callable[..., list[Result]] = on_one_node) -> None:
     """Under verified writes, by a disk that has no identity and another name on one node; nobody can use the old leg then."""
     mirror = make_mirror(lab)
@@ -88,7 +88,7 @@ def assert_refused(node: Node, words: str, said: str) -> None:
     assert result.status == 1 and said in result.err, result
 
 
-@scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300)
+@scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300, default=False)
 def leg_is_not_replaced(lab: Lab) -> None:
     """What cannot be is refused with a reason; where a node could not follow, all go on with the old leg."""
     mirror = make_mirror(lab)
@@ -134,8 +134,7 @@ def restart_daemons(mirror: ClusterMirror, options: str) -> None:
 
 
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
-          variants={"": {"fails": False}, "while-a-leg-is-missing": {"fails": True}},
-          only_in_full=("",))
+          variants={"": {"fails": False}, "while-a-leg-is-missing": {"fails": True}}, default=False)
 def replace_legs_is_switched_off(lab: Lab, fails: bool) -> None:
     """The mirror starts anew with all its data, its first leg is replaced by hand, and that holds when it is on again."""
     prepare(lab, LEGS)
@@ -188,7 +187,7 @@ def prepare_for_new_log(lab: Lab, replaces: bool) -> ClusterMirror:
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
           rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO),
           variants={"": {}, "that-failed": {"fails": True}, "without-which-writes-wait": {"fails": True, "replaces": False}},
-          only_in_full=("that-failed",))
+          default=False)
 def log_device_is_replaced(lab: Lab, fails: bool = False, replaces: bool = True) -> None:
     """Under verified writes; all is resynced, and the new device says so after all nodes have removed the mirror."""
     mirror = prepare_for_new_log(lab, replaces)
@@ -231,7 +230,7 @@ def kill_daemons(lab: Lab, nodes: list[Node]) -> None:
 @scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300,
           variants={"": {}, "with-its-daemon": {"daemons": 1}, "with-all-daemons": {"daemons": 3},
                     "with-a-node": {"node_dies": True}, "with-its-daemon-during-the-vote": {"daemons": 1, "is_decided": False}},
-          only_in_full=("", "with-its-daemon"))
+          default=False)
 def replace_is_killed(lab: Lab, daemons: int = 0, node_dies: bool = False, is_decided: bool = True) -> None:
     """Once it is decided, all nodes change to the new leg, also if some are suspended already. Before, none does."""
     mirror = make_mirror(lab)
@@ -271,7 +270,7 @@ def put_log(node: Node, disk: str) -> None:
     assert node.dm_number("dlog") == number, "the kernel has other numbers now"
 
 
-@scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300)
+@scenario(disks=DISKS, tags=("legs", "leg-replace"), modules=("dm_zero",), timeout=300, default=False)
 def other_disk_is_in_the_place_of_the_log_device(lab: Lab) -> None:
     """With a file system or the like it is left alone; an empty one gets the log."""
     prepare(lab, LEGS, options=SOON)

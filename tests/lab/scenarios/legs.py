@@ -63,7 +63,7 @@ def leg_fails_and_returns(lab: Lab) -> None:
     fail_and_return(lab, 1, lab.nodes)
 
 
-@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, rounds=Rounds(default=1, full=20, timeout_s=90))
+@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, rounds=Rounds(default=1, full=20, timeout_s=90), default=False)
 def disk_keeps_failing_and_returning(lab: Lab, rounds: int) -> None:
     """After each failure it must work for twice as long as after the one before. Until it does, it disturbs nobody."""
     prepare(lab, LEGS, options=SOON)
@@ -103,7 +103,7 @@ def put_disk(node: Node, number: str, disk: str) -> None:
 
 
 @scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, tags=("legs",), modules=("dm_zero",),
-          timeout=240, rounds=Rounds(default=1, full=20, timeout_s=90))
+          timeout=240, rounds=Rounds(default=1, full=20, timeout_s=90), default=False)
 def other_disk_is_in_the_place_of_a_leg(lab: Lab, rounds: int) -> None:
     """With a file system or the like it is left alone; an empty one gets all that the mirror holds, not only what was missed."""
     prepare(lab, LEGS, options=SOON)
@@ -145,7 +145,7 @@ def first_leg_fails_on_one_node(lab: Lab) -> None:
     fail_and_return(lab, 0, [lab[2]])
 
 
-@scenario(tags=("legs",), timeout=240)
+@scenario(tags=("legs",), timeout=240, default=False)
 def writes_do_not_wait_for_a_long_resync(lab: Lab) -> None:
     """While a new mirror is copied slowly, all nodes write to what is not copied yet, and read what the others wrote."""
     prepare(lab, LEGS)
@@ -163,7 +163,7 @@ def writes_do_not_wait_for_a_long_resync(lab: Lab) -> None:
     assert_replicas_agree(lab)
 
 
-@scenario(tags=("legs",), timeout=240)
+@scenario(tags=("legs",), timeout=240, default=False)
 def somebody_reads_what_clogd_removes(lab: Lab) -> None:
     """A program that looks at all disks has a device of clogd's own open when that is to go: the mirror is left alone."""
     prepare(lab, LEGS)
@@ -184,7 +184,7 @@ def somebody_reads_what_clogd_removes(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(tags=("legs",), modules=("dm_zero",))
+@scenario(tags=("legs",), modules=("dm_zero",), default=False)
 def mirror_is_removed_without_a_leg(lab: Lab) -> None:
     """Whoever removes the mirror need not know of the devices beside it, nor if he makes another one at once."""
     prepare(lab, LEGS)
@@ -200,7 +200,7 @@ def mirror_is_removed_without_a_leg(lab: Lab) -> None:
     lab.assert_same(*LEGS)
 
 
-@scenario(tags=("legs",), modules=("dm_zero",), timeout=240)
+@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, default=False)
 def mirror_is_removed_while_its_legs_change(lab: Lab) -> None:
     """At the end of a long resync clogd suspends it for a moment; nothing is left, and the next one can be made."""
     prepare(lab, LEGS)
@@ -223,7 +223,7 @@ def prepare_with_spare(lab: Lab) -> None:
 
 
 @scenario(tags=("legs",), modules=("dm_zero",), disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"},
-          timeout=300, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
+          timeout=300, rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO), default=False)
 def spare_takes_the_place_of_a_leg(lab: Lab) -> None:
     """A disk does not come back: all is copied to the spare, which stays, also when the mirror is made anew."""
     prepare_with_spare(lab)
@@ -277,7 +277,7 @@ WITH_THREE_DEVICES = {"while-a-leg-is-missing": {"is_missing": True}, "during-a-
 
 
 @scenario(tags=("legs",), modules=("dm_zero",), disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"},
-          timeout=240, variants=WITH_THREE_DEVICES, only_in_full=("during-a-resync",))
+          timeout=240, variants=WITH_THREE_DEVICES, default=False)
 def spare_is_named(lab: Lab, is_missing: bool) -> None:
     """Its table takes the place of the three devices that clogd has made of the mirror: writes go on, and the spare is used."""
     prepare_with_spare(lab)
@@ -297,8 +297,7 @@ def spare_is_named(lab: Lab, is_missing: bool) -> None:
     lab.assert_same("leg0", "leg2")
 
 
-@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, variants=WITH_THREE_DEVICES,
-          only_in_full=("while-a-leg-is-missing",))
+@scenario(tags=("legs",), modules=("dm_zero",), timeout=240, variants=WITH_THREE_DEVICES, default=False)
 def mirror_is_enlarged(lab: Lab, is_missing: bool) -> None:
     """One node after the other loads a longer table: all keep that length, and in the end the new part is on both legs."""
     prepare(lab, LEGS, options=SOON)
@@ -360,7 +359,7 @@ def take_out_and_return(lab: Lab, mirror: ClusterMirror) -> None:
     stop_loads(loads)
 
 
-@scenario(tags=("legs",), modules=("dm_zero",), timeout=120, rounds=Rounds(default=1, full=20, timeout_s=180))
+@scenario(tags=("legs",), modules=("dm_zero",), timeout=120, rounds=Rounds(default=1, full=20, timeout_s=180), default=False)
 def leg_is_taken_out_by_hand(lab: Lab, rounds: int) -> None:
     """Nobody uses its disk until it is returned, whatever is started anew; then only what it missed is copied."""
     prepare(lab, LEGS, options=EXACT)
@@ -372,7 +371,8 @@ def leg_is_taken_out_by_hand(lab: Lab, rounds: int) -> None:
 
 
 @scenario(tags=("legs",), rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO),
-          variants={"": {}, "and-is-suspended": {"suspends": True}, "and-is-the-first": {"failing": 0}})
+          variants={"": {}, "and-is-suspended": {"suspends": True}, "and-is-the-first": {"failing": 0}},
+          only_in_full=("and-is-suspended", "and-is-the-first"))
 def leg_fails_a_cache_flush(lab: Lab, suspends: bool = False, failing: int = 1) -> None:
     """The kernel would write to the other leg only, and not say so: the table is reloaded, and no write is lost."""
     fill_legs(lab)
@@ -420,7 +420,8 @@ def assert_written(writer: Node, reader: Node, mirror: ClusterMirror) -> None:
 
 
 @scenario(tags=("legs",), nodes=1, corosync=False,
-          variants={"": {"cache": "write back"}, "but-not-without-caches": {"cache": "write through"}})
+          variants={"": {"cache": "write back"}, "but-not-without-caches": {"cache": "write through"}},
+          only_in_full=("but-not-without-caches",))
 def legs_are_flushed_before_regions_are_clean(lab: Lab, cache: str) -> None:
     """Else a power failure could leave them different where clogd says that they are alike."""
     node = lab[1]

@@ -16,7 +16,7 @@ LOGS = {f"{log}{suffix}": {"log": log, "integrated_flush": integrated}
 
 
 @scenario(tags=TAGS, variants=LOGS,
-          only_in_full=("clustered-core", "clustered-disk-integrated-flush"))
+          only_in_full=("clustered-core", "clustered-disk", "clustered-disk-integrated-flush"))
 def sync_and_shared_writes(lab: Lab, **log) -> None:
     """Three nodes sync a new mirror, write to it at once, and read what the others wrote."""
     fill_legs(lab)
@@ -53,7 +53,7 @@ def writes_while_it_syncs(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def resync_keeps_to_its_limit(lab: Lab) -> None:
     """All nodes together copy no faster than they may, writes do not wait for that, and the limit is lifted meanwhile."""
     fill_legs(lab)
@@ -90,7 +90,7 @@ def resync_keeps_to_its_limit(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def suspend_everywhere_under_load(lab: Lab) -> None:
     """All nodes suspend and resume, again and again, with I/O queued; the I/O ends well."""
     fill_legs(lab)
@@ -111,7 +111,7 @@ def suspend_everywhere_under_load(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def node_leaves_and_returns(lab: Lab) -> None:
     """The node that writes the log device leaves; the others write on; it comes back, and reads what they wrote."""
     fill_legs(lab)
@@ -145,7 +145,7 @@ def node_leaves_and_returns(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def five_mirrors_at_once(lab: Lab) -> None:
     """Five mirrors on all nodes, of both types and several region sizes, come up together, are written together."""
     count, part_mb = 5, 12
@@ -178,7 +178,7 @@ def five_mirrors_at_once(lab: Lab) -> None:
     assert lab[1].clogctl("status", "--json")["logs"] == [], "a log that nobody uses is forgotten"
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def window_spares_messages(lab: Lab) -> None:
     """A stream of small writes costs few messages and few writes of the log device."""
     start_daemons(lab)

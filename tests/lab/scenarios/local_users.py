@@ -82,7 +82,7 @@ def user_takes_the_daemons_lock(lab: Lab) -> None:
     holder.kill()
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def users_use_up_connections_and_shared_memory(lab: Lab) -> None:
     """A stranger's connections cost the daemon nothing, and a reader's do not keep root out. /dev/shm may be full."""
     def usage() -> tuple[int, int]:

@@ -19,7 +19,7 @@ def start_cluster(lab: Lab) -> None:
     start_daemons(lab, OPTIONS)
 
 
-@scenario(tags=("death", "fencing"), timeout=180)
+@scenario(tags=("death", "fencing"), timeout=180, default=False)
 def late_log_write_with_high_node_ids(lab: Lab) -> None:
     """A lost log writer's old bitmap lands just before the power fails. The region that was being written is resynced."""
     lab.power_off()     # else /run names the former IDs, and the daemons wait until those are fenced

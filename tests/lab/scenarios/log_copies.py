@@ -133,7 +133,7 @@ def node_dies_while_a_leg_is_missing(lab: Lab) -> None:
     assert_got_the_difference(mirror, before=before)
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def third_leg_is_missing_over_a_power_failure(lab: Lab) -> None:
     """The two other legs keep what it lacks."""
     mirror = create(lab, THREE)

@@ -99,7 +99,7 @@ def fail_and_reload(lab: Lab, rounds: int, **options) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def daemons_are_replaced_beside_a_dead_log_device(lab: Lab) -> None:
     """Its kernel reconnects without it, for the others have the state: it reads on, and its table can be replaced."""
     mirror = create(lab)
@@ -131,7 +131,7 @@ def dead_log_device_without_handle_errors(lab: Lab, rounds: int) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS, nodes=3, modules=MODULES, timeout=180)
+@scenario(tags=TAGS, nodes=3, modules=MODULES, timeout=180, default=False)
 def log_device_dies_under_a_locked_suspend(lab: Lab) -> None:
     """With block_on_error, during a resync: the suspend ends although clogd cannot load the next table before that."""
     prepare(lab)
@@ -183,7 +183,7 @@ def create_two(lab: Lab) -> tuple[ClusterMirror, ClusterMirror]:
     return mirrors[0], mirrors[1]
 
 
-@scenario(tags=TAGS, timeout=120, rounds=Rounds(default=1, full=5, timeout_s=120))
+@scenario(tags=TAGS, timeout=120, rounds=Rounds(default=1, full=5, timeout_s=120), default=False)
 def slow_log_device_delays_no_other(lab: Lab, rounds: int) -> None:
     """Writes of one mirror wait 2 s for its log device; another mirror's, written by the same daemons, do not."""
     fill_legs(lab)
@@ -216,7 +216,7 @@ def slow_log_device_delays_no_other(lab: Lab, rounds: int) -> None:
     lab.assert_same("leg0", "leg1", 2 * PART_MB << 20)
 
 
-@scenario(tags=TAGS, timeout=180)
+@scenario(tags=TAGS, timeout=180, default=False)
 def next_daemon_waits_for_a_write_of_the_killed_one(lab: Lab) -> None:
     """The log device holds a write when its daemon is killed. The next daemon serves other mirrors, and that one afterwards."""
     fill_legs(lab)
@@ -305,7 +305,7 @@ def late_write_of_a_former_log_writer_hides_no_mark(lab: Lab) -> None:
     late.assert_hides_no_mark()
 
 
-@scenario(tags=TAGS, timeout=180)
+@scenario(tags=TAGS, timeout=180, default=False)
 def late_write_of_a_killed_log_writer_hides_no_mark(lab: Lab) -> None:
     """No other node has the mirror when the daemon is killed. Its next daemon detaches the node before another starts."""
     late = LateLogWrite(lab)

@@ -19,7 +19,7 @@ def lose_daemon_and_array(node: Node, array: Array) -> None:
 
 
 @scenario(nodes=1, corosync=False, disks={"leg0": "16M", "leg1": "16M", "log": "1M"}, modules=("dm_zero",),
-          tags=("san", "legs", "identity"), timeout=200, san=San(arrays=(("log",), LEGS), multipath=False))
+          tags=("san", "legs", "identity"), timeout=200, san=San(arrays=(("log",), LEGS), multipath=False), default=False)
 def san_log_device_changes_without_daemon(lab: Lab) -> None:
     """A new daemon opens the log device under its new number. If it is absent, writes go on with the log in memory."""
     fill_legs(lab)

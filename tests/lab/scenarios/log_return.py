@@ -25,7 +25,7 @@ def power_off_when_saved(lab: Lab, former: str) -> str:
     return record
 
 
-@scenario(disks={**DEFAULT_DISKS, "leg2": "64M"}, tags=TAGS, modules=MODULES, timeout=240)
+@scenario(disks={**DEFAULT_DISKS, "leg2": "64M"}, tags=TAGS, modules=MODULES, timeout=240, default=False)
 def power_fails_twice_as_the_log_device_returns(lab: Lab) -> None:
     """Before the change of tables, and before the log is rewritten. Then a leg is missing. Everything is resynced."""
     prepare(lab, LEGS, lasting_state, SOON)

@@ -30,7 +30,7 @@ def stop_and_fill_buffer(node: Node) -> Handle:
     return questions
 
 
-@scenario(tags=("restart",), memory=MEMORY_FOR_QUESTIONS, timeout=240)
+@scenario(tags=("restart",), memory=MEMORY_FOR_QUESTIONS, timeout=240, default=False)
 def requests_that_are_lost_for_good(lab: Lab) -> None:
     """CTR, RESUME, both halves of a suspend and DTR are lost: no mirror waits for ever, none stays that is gone."""
     fill_legs(lab)

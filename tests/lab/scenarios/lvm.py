@@ -113,7 +113,7 @@ def finish(lab: Lab, mirror: LvmMirror, *legs: str) -> None:
     lab.each(lambda node: node.power_off())
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def lvm_legs_grow(lab: Lab) -> None:
     """Legs are extended by LVM, then the mirror by its agent on all nodes, while it is written to."""
     mirror = make_mirror(lab, size=LEG_MB * SECTORS_PER_MB)
@@ -160,7 +160,7 @@ def lvm_leg_is_replaced(lab: Lab) -> None:
     finish(lab, mirror, "leg0", "leg2")
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def lvm_log_is_replaced(lab: Lab) -> None:
     """The log's volume fails, writes wait (block_on_error), in the daemon too; with another one they go on."""
     mirror = make_mirror(lab, block_on_error="true")
@@ -182,8 +182,7 @@ def lvm_log_is_replaced(lab: Lab) -> None:
     finish(lab, mirror, "leg0", "leg1")
 
 
-@scenario(**NEEDS, variants={"leg": {"lost": "leg1", "disk": "pv1"}, "log": {"lost": "log", "disk": "pv3"}},
-          only_in_full=("log",))
+@scenario(**NEEDS, variants={"leg": {"lost": "leg1", "disk": "pv1"}, "log": {"lost": "log", "disk": "pv3"}}, default=False)
 def lvm_disk_is_gone(lab: Lab, lost: str, disk: str) -> None:
     """A physical volume fails for good under a writer. It leaves the group as docs/lvm.md says, and its volume is replaced."""
     start_lock_managers(lab)
@@ -261,7 +260,7 @@ def make_mirror_on_array(lab: Lab) -> tuple[LvmMirror, Stripe]:
     return mirror, stripe
 
 
-@scenario(**ARRAY_NEEDS)
+@scenario(**ARRAY_NEEDS, default=False)
 def lvm_array_vanishes_and_returns(lab: Lab) -> None:
     """A node starts without the array. When it is back, the commands of docs/lvm.md make the mirror whole."""
     mirror, _ = make_mirror_on_array(lab)

@@ -55,7 +55,7 @@ def exit_statuses_of_clogd(lab: Lab) -> None:
     node.run("modprobe -a cn dm-log-userspace && echo /sbin/modprobe >/proc/sys/kernel/modprobe")
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def signals_of_clogd(lab: Lab) -> None:
     """TERM and INT end it with what is marked let go of, without quorum at once. USR1 dumps; HUP does nothing."""
     node = lab[1]

@@ -15,7 +15,7 @@ def write_stream(node: Node, mirror: ManagedMirror, offset_mb: int) -> None:
              "iflag=fullblock oflag=direct")
 
 
-@scenario(tags=("legs",), disks={"leg0": "64M", "leg1": "64M", "log": "1M"}, modules=("dm_zero",), timeout=120)
+@scenario(tags=("legs",), disks={"leg0": "64M", "leg1": "64M", "log": "1M"}, modules=("dm_zero",), timeout=120, default=False)
 def leg_that_fails_with_the_log_gets_what_it_missed(lab: Lab) -> None:
     """Sequential writes just before and during the outage. The regions that clogd would mark ahead of them are not copied."""
     prepare(lab, options=SOON)

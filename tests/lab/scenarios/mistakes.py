@@ -90,7 +90,7 @@ def table_refuses_mistakes(lab: Lab) -> None:
     assert accepted(node, unit, f"leg {b} was not checked: Input/output error") == table
 
 
-@scenario(tags=("verify",), nodes=1, corosync=False, disks=DISKS, modules=("loop",))
+@scenario(tags=("verify",), nodes=1, corosync=False, disks=DISKS, modules=("loop",), default=False)
 def verify_reports_zeros(lab: Lab) -> None:
     """Zeros on a leg are an error like any other difference, whichever leg has them."""
     node = lab[1]

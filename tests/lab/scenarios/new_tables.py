@@ -24,7 +24,8 @@ def segment(node: Node, at_sector: int) -> str:
     return half(node, at_sector, "3 lab-pvmove clustered-core 1024", "/dev/mapper/gate-leg1")
 
 
-@scenario(tags=TAGS, variants={"": {"restarts": False}, "under-new-daemons": {"restarts": True}})
+@scenario(tags=TAGS, variants={"": {"restarts": False}, "under-new-daemons": {"restarts": True}},
+          only_in_full=("under-new-daemons",))
 def next_segment_is_copied(lab: Lab, restarts: bool) -> None:
     """As LVM's pvmove: all nodes load the next segment under the same UUID, all suspend, then one after the other resumes."""
     fill_legs(lab)
@@ -64,7 +65,7 @@ def counter(node: Node, name: str) -> int:
     return node.clogctl("status", "--json")["logs"][0]["counters"][name]
 
 
-@scenario(tags=TAGS, variants={"": {"restarts": False}, "under-a-new-daemon": {"restarts": True}})
+@scenario(tags=TAGS, variants={"": {"restarts": False}, "under-a-new-daemon": {"restarts": True}}, default=False)
 def second_mirror_with_a_uuid_in_use(lab: Lab, restarts: bool) -> None:
     """Made by a mistake of copy and paste: it is refused by name, its writes wait, and the first one's log works on."""
     fill_legs(lab)
@@ -107,7 +108,7 @@ def start_read(node: Node, path: str) -> Handle:
     return node.start(f"dd if={path} bs=4k count=1 iflag=direct 2>/dev/null | md5sum")
 
 
-@scenario(disks=DISKS, tags=TAGS)
+@scenario(disks=DISKS, tags=TAGS, default=False)
 def outdated_devices_are_not_read(lab: Lab) -> None:
     """A node has loaded its table before the first leg was replaced, and resumes it afterwards: it reads nothing with that."""
     args = "--replace-legs off"

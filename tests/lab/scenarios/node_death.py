@@ -58,7 +58,7 @@ def node_dies_while_writing(lab: Lab, rounds: int) -> None:
     kill_and_repair(lab, rounds, "clustered-disk")
 
 
-@scenario(tags=TAGS, timeout=60, rounds=Rounds(default=1, full=10, timeout_s=120))
+@scenario(tags=TAGS, timeout=60, rounds=Rounds(default=1, full=10, timeout_s=120), default=False)
 def node_dies_while_writing_core(lab: Lab, rounds: int) -> None:
     """The same without a log device."""
     kill_and_repair(lab, rounds, "clustered-core")
@@ -98,7 +98,7 @@ def kill_and_repair(lab: Lab, rounds: int, log: str) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS, timeout=120)
+@scenario(tags=TAGS, timeout=120, default=False)
 def table_that_is_loaded_comes_into_use_in_its_time(lab: Lab) -> None:
     """After a node's death clogd suspends and resumes the mirrors of the others: not while somebody changes the table."""
     fill_legs(lab)
@@ -121,7 +121,7 @@ def table_that_is_loaded_comes_into_use_in_its_time(lab: Lab) -> None:
     lab.assert_same("leg0", "leg1")
 
 
-@scenario(tags=TAGS, timeout=60, rounds=Rounds(default=1, full=5, timeout_s=120))
+@scenario(tags=TAGS, timeout=60, rounds=Rounds(default=1, full=5, timeout_s=120), default=False)
 def repair_waits_for_fencing(lab: Lab, rounds: int) -> None:
     """With --fencing on nothing of a dead node is copied, by nobody, until an operator says that it is fenced."""
     fill_legs(lab)

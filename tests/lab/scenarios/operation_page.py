@@ -127,7 +127,7 @@ def san_documented_tasks(lab: Lab) -> None:
 
 
 @scenario(tags=("san", "manual", "labelled"), nodes=2, disks=dict.fromkeys(OLD_AND_NEW_ARRAYS.disks, "12M"),
-          san=OLD_AND_NEW_ARRAYS, modules=("dm_zero",), timeout=900)
+          san=OLD_AND_NEW_ARRAYS, modules=("dm_zero",), timeout=900, default=False)
 def san_documented_losses(lab: Lab) -> None:
     """Under writes, a mirror leaves an array that is then switched off, and a LUN is deleted. Then its newest leg is lost."""
     old, first, second = lab.arrays

@@ -87,7 +87,7 @@ def leg_is_formatted_while_it_is_taken_out(lab: Lab) -> None:
     assert_whole_again(mirror)
 
 
-@scenario(**TWO, timeout=240)
+@scenario(**TWO, timeout=240, default=False)
 def leg_without_any_header_is_named(lab: Lab) -> None:
     """mkfs leaves nothing of the label. Each message leads on to the next, and the last one's command brings the leg back."""
     mirror = create_and_stop(lab)

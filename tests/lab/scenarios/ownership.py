@@ -107,7 +107,8 @@ def become_other_cluster(lab: Lab, edit: str) -> None:
 
 @scenario(**TWO, timeout=300,
           variants={"name": {"edit": "s/cluster_name:.*/cluster_name: other/", "reason": "belongs to the cluster"},
-                    "nodes": {"edit": r"s/\<name: */name: other-/", "reason": "its labels name other nodes"}})
+                    "nodes": {"edit": r"s/\<name: */name: other-/", "reason": "its labels name other nodes"}},
+          only_in_full=("nodes",))
 def mirror_of_a_cluster_with_other(lab: Lab, edit: str, reason: str) -> None:
     """It is on the same SAN, and has the name that this cluster wants for a mirror of its own."""
     start_daemons_anew(lab, lasting_state, SOON)

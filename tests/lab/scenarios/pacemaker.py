@@ -193,7 +193,7 @@ def is_suspended(node: Node) -> bool:
     return node.run(f"dmsetup info -c --noheadings -o suspended {NAME}").out.strip() == "Suspended"
 
 
-@scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, **NEEDS, timeout=300, tags=TAGS)
+@scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, **NEEDS, timeout=300, tags=TAGS, default=False)
 def pacemaker_replaces_a_leg(lab: Lab) -> None:
     """Legs are changed under writers. While one node cannot use the new leg nothing changes, and monitors say why."""
     fill_legs(lab, ["leg0", "leg1", "leg2"])
@@ -296,7 +296,7 @@ def daemon_that_cannot_start_stops_nothing(lab: Lab, node: Node) -> None:
     wait_until(lambda: is_well(lab[1], "clogd"), "clogd to be well again", CLUSTER_S)
 
 
-@scenario(**NEEDS, timeout=600, tags=TAGS)
+@scenario(**NEEDS, timeout=600, tags=TAGS, default=False)
 def mistakes_stop_no_mirror(lab: Lab) -> None:
     """Wrong parameters, a typo in clogd.conf, a daemon that cannot start: Pacemaker says why, and writers go on."""
     fill_legs(lab)
@@ -324,7 +324,7 @@ def mistakes_stop_no_mirror(lab: Lab) -> None:
 
 
 @scenario(disks={"leg0": "64M", "leg1": "64M", "leg2": "64M", "log": "4M"}, **NEEDS, timeout=300, tags=TAGS,
-          rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO))
+          rounds=Rounds(default=1, full=20, repeat=Repeat.SCENARIO), default=False)
 def pacemaker_goes_on_without_a_leg(lab: Lab) -> None:
     """A leg fails under writers: Pacemaker says so and stops nothing. Another one is named instead, and is copied."""
     fill_legs(lab, ["leg0", "leg1", "leg2"])
@@ -401,7 +401,7 @@ class AgentMirror(ClusterMirror):
         self.lab.assert_same("leg0", leg)
 
 
-@scenario(disks=THREE_LEGS, **NEEDS, tags=TAGS)
+@scenario(disks=THREE_LEGS, **NEEDS, tags=TAGS, default=False)
 def new_legs_wait_for_nodes_that_are_suspended_in_passing(lab: Lab) -> None:
     """Somebody suspends the mirror on two nodes for a moment: they have not changed their legs by that."""
     mirror = AgentMirror(lab)
@@ -414,7 +414,7 @@ def new_legs_wait_for_nodes_that_are_suspended_in_passing(lab: Lab) -> None:
     mirror.ends_on("leg2")
 
 
-@scenario(disks=THREE_LEGS, **NEEDS, tags=TAGS)
+@scenario(disks=THREE_LEGS, **NEEDS, tags=TAGS, default=False)
 def agent_is_killed_while_a_leg_is_replaced(lab: Lab) -> None:
     """One node is slow to answer, and the agent is killed meanwhile: without any monitor, all nodes end on the same legs."""
     mirror = AgentMirror(lab)
@@ -480,7 +480,7 @@ def agent_leaves_a_spare_in_the_place_of_a_leg(lab: Lab) -> None:
     lab.assert_same("leg0", "leg2")
 
 
-@scenario(**NEEDS, tags=TAGS)
+@scenario(**NEEDS, tags=TAGS, default=False)
 def agent_does_not_wait_in_the_kernel_for_a_daemon(lab: Lab) -> None:
     """A dead daemon is not the mirror's failure. A stop needs none where nothing is to be written; else it says so."""
     fill_legs(lab)

@@ -9,7 +9,7 @@ from lablib.scenario import scenario
 from scenarios.node_death import ATTENTION, LATE_LEG, REPAIR_S, write_and_die
 
 
-@scenario(tags=("death", "fencing"), timeout=180)
+@scenario(tags=("death", "fencing"), timeout=180, default=False)
 def paused_node_misses_a_writer(lab: Lab) -> None:
     """Another node writes with the vote of a node without clogd, and dies: the paused node resyncs what it never heard of."""
     paused, writer, standby = lab.nodes

@@ -84,7 +84,7 @@ def status_for_people_and_programs(lab: Lab) -> None:
     lab.assert_same("leg0", "leg1")
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def only_root_is_served(lab: Lab) -> None:
     """Another user gets no status from clogctl and no daemon from clogd, and is told why."""
     node = lab[1]
@@ -124,7 +124,7 @@ def cmirrord_is_there_for_lvm(lab: Lab) -> None:
     assert "-f, --foreground" in node.run("/run/lab/cmirrord -h").out
 
 
-@scenario(tags=TAGS, nodes=1, corosync=False)
+@scenario(tags=TAGS, nodes=1, corosync=False, default=False)
 def one_node_without_corosync(lab: Lab) -> None:
     """--standalone: sync, writes, and a restart of the daemon under a writer whose kernel reconnects."""
     fill_legs(lab)

@@ -295,7 +295,7 @@ def limits_follow_a_cache_without_labels(lab: Lab, is_numbered: bool) -> None:
     assert_flushed(node, volume, ["leg1"])
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def limits_follow_a_split_mirror_without_labels(lab: Lab) -> None:
     """The mirror is split since a leg has failed, and takes flushes while it copies to a new leg with a cache."""
     node = begin(lab, cached=("leg2",))
@@ -312,7 +312,7 @@ def limits_follow_a_split_mirror_without_labels(lab: Lab) -> None:
     assert_flushed(node, mirror.path, ["leg2"])
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def cached_leg_is_refused_below_a_volume_without_flushes(lab: Lab) -> None:
     """The volume on a mirror without labels would drop them. The advice works."""
     node = begin(lab, cached=("leg2",))

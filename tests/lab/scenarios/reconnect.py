@@ -84,7 +84,7 @@ def assert_resync_waits(mirror: ClusterMirror) -> None:
     assert "resync waits" in " ".join(said.split()), said
 
 
-@scenario(tags=("restart",), timeout=240)
+@scenario(tags=("restart",), timeout=240, default=False)
 def interrupted_table_is_resumed(lab: Lab) -> None:
     """The next daemon cannot reload the table at once, and an administrator resumes it. The resync waits for the reload."""
     fill_legs(lab)

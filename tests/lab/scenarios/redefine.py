@@ -40,7 +40,7 @@ def assert_same_start(lab: Lab, one: str, other: str, size_mb: int) -> None:
     assert lab.disks.read(one, 0, size_mb << 20) == lab.disks.read(other, 0, size_mb << 20), f"{one} and {other} differ"
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def legs_are_added_and_removed(lab: Lab) -> None:
     """Under verified writes the mirror moves to two other disks, one of them as a spare; a node starts from its old unit."""
     mirror = make_mirror(lab)
@@ -74,7 +74,7 @@ def legs_are_added_and_removed(lab: Lab) -> None:
     assert_replicas_agree(lab)
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def mirror_is_grown_under_writes(lab: Lab) -> None:
     """When it is in sync, during the resync that follows, and with a leg out of use. All nodes can write there at once."""
     mirror = make_mirror(lab)
@@ -105,7 +105,7 @@ def mirror_is_grown_under_writes(lab: Lab) -> None:
     assert_replicas_agree(lab)
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def mirror_is_adjusted(lab: Lab) -> None:
     """As the resource agent does it: on all nodes at once and repeatedly, with several changes in one step, and back."""
     mirror = make_mirror(lab)

@@ -45,7 +45,7 @@ def replace_under_writes(lab: Lab, kill_former) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS, timeout=240)
+@scenario(tags=TAGS, timeout=240, default=False)
 def log_servers_are_replaced_under_writes(lab: Lab) -> None:
     """All are killed at once under verified writes, and clogd starts everywhere with no memory: nothing is lost."""
     fill_legs(lab)
@@ -61,7 +61,7 @@ def cmirrord_is_replaced_under_writes(lab: Lab) -> None:
     replace_under_writes(lab, former.kill)
 
 
-@scenario(tags=TAGS, timeout=240)
+@scenario(tags=TAGS, timeout=240, default=False)
 def cmirrord_is_replaced_with_mirrors_down(lab: Lab) -> None:
     """Mirrors are removed, cmirrord ended, clogd started, mirrors made again: nothing is copied, and all is there."""
     fill_legs(lab)

@@ -113,7 +113,7 @@ def daemons_end(lab: Lab, rounds: int, way: Way) -> None:
     end_daemons(lab, rounds, [way] * lab.node_count, way)
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def daemon_takes_a_request_along(lab: Lab) -> None:
     """Its kernel is as late as it can be, and the next daemon's own questions do not make it reconnect twice."""
     start_daemons(lab)

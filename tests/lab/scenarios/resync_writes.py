@@ -31,7 +31,7 @@ def writes_per_second(mirror: ClusterMirror, nodes: Sequence[Node], runtime: int
 
 
 @scenario(tags=("recovery", "death"), timeout=240, disks=LARGE, variants={"disk": {"logdev": "log"}, "core": {"logdev": ""}},
-          only_in_full=("core",))
+          default=False)
 def writes_pass_the_resync_after_a_death(lab: Lab, logdev: str) -> None:
     """The survivors write where the dead node did. The first leg fails before the resync ends: the second has it all."""
     prepare(lab)
@@ -92,13 +92,13 @@ def write_the_end_during_a_resync(lab: Lab, nodes: Sequence[Node], unused_region
     assert_replicas_agree(lab)
 
 
-@scenario(tags=("recovery",), timeout=180)
+@scenario(tags=("recovery",), timeout=180, default=False)
 def last_region_is_written_during_a_resync(lab: Lab) -> None:
     """Two nodes keep writing the end of a new mirror: their kernels stop asking, and the third one resyncs."""
     write_the_end_during_a_resync(lab, lab.nodes[:2])
 
 
-@scenario(tags=("recovery",), timeout=180)
+@scenario(tags=("recovery",), timeout=180, default=False)
 def last_region_is_left_unused(lab: Lab) -> None:
     """All nodes keep writing the region before it during a resync, and none is slow."""
     write_the_end_during_a_resync(lab, lab.nodes, unused_regions=1)
@@ -113,7 +113,7 @@ def module_writes_the_last_region_during_a_resync(lab: Lab) -> None:
 
 
 @scenario(tags=("recovery", "death"), timeout=240, variants={"one-region": {"regions": 1}, "two-regions": {"regions": 2}},
-          only_in_full=("two-regions",))
+          default=False)
 def writes_are_not_slow_on_a_mirror_of(lab: Lab, regions: int) -> None:
     """All nodes write its last region from its creation on, and through the resync after one of them has died."""
     fill_legs(lab, LEGS)

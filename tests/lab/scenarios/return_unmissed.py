@@ -11,7 +11,7 @@ TOKEN_MS = 15000            # nobody misses a node that boots within this time
 
 
 @scenario(tags=("death",), token_ms=TOKEN_MS, timeout=180,
-          variants={"": {"fencing": False}, "with-fencing": {"fencing": True}})
+          variants={"": {"fencing": False}, "with-fencing": {"fencing": True}}, default=False)
 def node_is_back_before_it_is_missed(lab: Lab, fencing: bool) -> None:
     """What a dead node was writing is copied, though it is back without clogd; with fencing, once the word is said."""
     args = "--fencing on" if fencing else ""

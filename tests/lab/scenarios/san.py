@@ -42,7 +42,7 @@ def switch_off_and_on(mirror: ManagedMirror, array: Array, loads: list[VerifiedL
 
 
 @scenario(tags=("san", "legs", "fencing"), nodes=3, disks=DISKS, san=San(paths=2), modules=("dm_zero",), timeout=120,
-          rounds=Rounds(default=1, full=5, timeout_s=360))
+          rounds=Rounds(default=1, full=5, timeout_s=360), default=False)
 def san_arrays_fail_in_turn(lab: Lab, rounds: int) -> None:
     """Three nodes write and verify while each array in turn is switched off and on. No write fails or is lost."""
     fill_legs(lab)

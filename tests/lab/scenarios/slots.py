@@ -51,7 +51,7 @@ def come_back(lab: Lab, mirror: ClusterMirror, nodes: Sequence[Node]) -> None:
     mirror.wait_in_sync()
 
 
-@scenario(tags=TAGS, timeout=90, rounds=Rounds(default=1, full=10, timeout_s=180))
+@scenario(tags=TAGS, timeout=90, rounds=Rounds(default=1, full=10, timeout_s=180), default=False)
 def node_dies_with_marks_in_its_slot(lab: Lab, rounds: int) -> None:
     """The legs differ where the bitmap says clean: the others read the slot, and resync little more than that."""
     mirror = create(lab)
@@ -105,7 +105,7 @@ def writes_go_on(mirror: ClusterMirror, loads: list[VerifiedLoad], node: Node) -
     mirror.wait_in_sync()
 
 
-@scenario(tags=TAGS, timeout=300)
+@scenario(tags=TAGS, timeout=300, default=False)
 def daemons_end_while_slots_are_used(lab: Lab) -> None:
     """One is killed and stays away, and one is back at once."""
     mirror = create(lab)

@@ -139,7 +139,7 @@ def start_on_larger_legs(unit: Unit, node: Node) -> None:
     assert node.device_sectors(unit.path) == (LEG_MB + 4) * SECTORS_PER_MB
 
 
-@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300)
+@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300, default=False)
 def node_starts_with_other_names_and_sizes(lab: Lab) -> None:
     """On one node the legs have each other's names, a name leads to a stranger's disk, and the legs have grown."""
     strangers = random.Random(1).randbytes(lab.disks.sizes["other"])
@@ -154,7 +154,7 @@ def node_starts_with_other_names_and_sizes(lab: Lab) -> None:
     assert lab.disks.read("other") == strangers
 
 
-@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300)
+@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300, default=False)
 def unit_is_not_edited_after_a_replacement(lab: Lab) -> None:
     """All nodes start with the former number and the former first leg, which is neither read nor written."""
     unit = deploy(lab)
@@ -184,7 +184,7 @@ def stop_without_first_leg(lab: Lab) -> Unit:
     return unit
 
 
-@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300)
+@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300, default=False)
 def only_complete_leg_is_unreadable_at_the_start(lab: Lab) -> None:
     """The status and the journal name that leg, and the mirror goes on when it works."""
     unit, node = stop_without_first_leg(lab), lab[1]
@@ -198,7 +198,7 @@ def only_complete_leg_is_unreadable_at_the_start(lab: Lab) -> None:
     unit.verify([node])
 
 
-@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300)
+@scenario(tags=("legs", "start"), nodes=3, disks=DISKS, modules=("dm_zero",), timeout=300, default=False)
 def new_mirror_has_the_number_of_a_removed_one(lab: Lab) -> None:
     """The first leg of that one was out of use. The new mirror is refused, and copied the right way under another number."""
     unit = stop_without_first_leg(lab)
@@ -280,7 +280,7 @@ def switch_off_under_writes(unit: Unit, array: Array, nodes: Sequence[Node]) -> 
     wait_degraded(unit, nodes)
 
 
-@scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600)
+@scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600, default=False)
 def san_nodes_start_without_an_array(lab: Lab) -> None:
     """The array with the first leg and the log is off. A node reboots, then all do. The array returns, and is used again."""
     unit = deploy_on_san(lab)
@@ -336,7 +336,7 @@ def make_a_witness_forget(unit: Unit, leg_a: str, forget: Callable[[Node], objec
     unit.verify()
 
 
-@scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600)
+@scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600, default=False)
 def san_disk_is_exchanged_and_a_node_reinstalled(lab: Lab) -> None:
     """No node reads a blank disk that has the first leg's name, or an old leg that only an absent node knows to be old."""
     unit = deploy_on_san(lab)
@@ -350,7 +350,8 @@ def san_disk_is_exchanged_and_a_node_reinstalled(lab: Lab) -> None:
 
 @scenario(tags=("san", "legs", "start"), nodes=3, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600,
           variants={"damaged-record": {"spoil": "truncate -s -3", "message": "is damaged"},
-                    "missing-record": {"spoil": "rm", "message": "/legs/[0-9a-f]+ is missing"}}, only_in_full=("missing-record",))
+                    "missing-record": {"spoil": "rm", "message": "/legs/[0-9a-f]+ is missing"}},
+          default=False)
 def san_node_has_a(lab: Lab, spoil: str, message: str) -> None:
     """Its other files are intact. It names the file, and does not vouch for a leg that only an absent node knows to be old."""
     def spoil_record(node: Node) -> None:
@@ -371,7 +372,7 @@ def confirm_fencing(survivor: Node, victim: Node) -> None:
     wait_until(lambda: survivor.clogctl_run("fenced", str(victim.ident)).status == 0, f"{victim} counts as fenced")
 
 
-@scenario(tags=("san", "legs", "start"), nodes=2, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600)
+@scenario(tags=("san", "legs", "start"), nodes=2, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=600, default=False)
 def san_nodes_have_quorum_in_turn(lab: Lab) -> None:
     """Node 1 alone gives up the first leg and the log device. Node 2 alone sees healthy disks, and does not start."""
     unit, array = deploy_on_san(lab, FENCING), lab.arrays[0]
@@ -420,7 +421,7 @@ def lose_node_2_in_a_change(mirror: ClusterMirror, fail_leg: Callable[[], object
     return writer
 
 
-@scenario(tags=("san", "legs", "start"), nodes=2, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=300)
+@scenario(tags=("san", "legs", "start"), nodes=2, disks=SAN_DISKS, san=SAN, modules=("dm_zero",), timeout=300, default=False)
 def san_survivor_waits_in_a_change(lab: Lab) -> None:
     """Node 2 dies while node 1 has the mirror suspended and no daemon. The status says what ends the wait."""
     unit, node = deploy_on_san(lab, FENCING), lab[1]

@@ -60,7 +60,7 @@ def hold_a_copy(lab: Lab, mirror: ClusterMirror, copier: Node, gate: Gate) -> in
     return next(entry["region"] for entry in mirror.status(copier)["resyncing"] if entry["node"] == copier.ident)
 
 
-@scenario(tags=TAGS, variants={"flush": {"flush": True}, "noflush": {"flush": False}})
+@scenario(tags=TAGS, variants={"flush": {"flush": True}, "noflush": {"flush": False}}, default=False)
 def suspended_with_writes_that_wait_for_a_copy(lab: Lab, flush: bool) -> None:
     """A write waits for a region that another node copies; both nodes suspend meanwhile: all ends, nothing is lost."""
     fill_legs(lab)
@@ -94,7 +94,7 @@ def suspended_with_writes_that_wait_for_a_copy(lab: Lab, flush: bool) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS, rounds=Rounds(default=1, full=10, timeout_s=60))
+@scenario(tags=TAGS, rounds=Rounds(default=1, full=10, timeout_s=60), default=False)
 def suspended_while_a_node_joins(lab: Lab, rounds: int) -> None:
     """Nodes suspend and resume under writes while another's daemon fetches the state and attaches, again and again."""
     fill_legs(lab)
@@ -142,8 +142,7 @@ def reload_each_for_itself(mirror: ClusterMirror, count: int) -> None:
 
 
 @scenario(tags=TAGS, rounds=Rounds(default=4, full=100, timeout_s=20),
-          variants={"in-step": {"reload": reload_in_step}, "each-for-itself": {"reload": reload_each_for_itself}},
-          only_in_full=("in-step",))
+          variants={"in-step": {"reload": reload_in_step}, "each-for-itself": {"reload": reload_each_for_itself}}, default=False)
 def reloaded_again_and_again(lab: Lab, rounds: int, reload) -> None:
     """All nodes load the table anew at once, many times in a row, under writes; nothing is left of the old tables."""
     fill_legs(lab)

@@ -107,7 +107,7 @@ def clogd_takes_over_log(lab: Lab) -> None:
     assert lab.read_log().clean == frozenset(range(REGIONS))
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def only_cleared_bits_are_copied(lab: Lab) -> None:
     """Three bits are cleared on the log device, and those regions damaged: they are copied, and nothing else."""
     fill_legs(lab)
@@ -127,7 +127,8 @@ def only_cleared_bits_are_copied(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS, variants={"zeroed": {"fill": 0x00, "in_sync": 0}, "in-sync": {"fill": 0xff, "in_sync": REGIONS}})
+@scenario(tags=TAGS, variants={"zeroed": {"fill": 0x00, "in_sync": 0}, "in-sync": {"fill": 0xff, "in_sync": REGIONS}},
+          only_in_full=("in-sync",))
 def lvm_new_log(lab: Lab, fill: int, in_sync: int) -> None:
     """LVM fills a new log, then writes a header with 2^64-1 regions: all bits count, and the header is put right."""
     fill_legs(lab, ["leg0"])
@@ -197,7 +198,7 @@ def bad_tables_are_refused(lab: Lab) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS)
+@scenario(tags=TAGS, default=False)
 def log_device_unreadable_at_resume(lab: Lab) -> None:
     """The log device dies between CTR and RESUME: the mirror comes up, all out of sync, its log dead; it can be repaired."""
     fill_legs(lab)

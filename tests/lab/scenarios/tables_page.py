@@ -39,7 +39,7 @@ def stop(node: Node) -> None:
     node.run(f"for way in write read; do dmsetup remove --retry {NAME}-clogd-$way; done", check=False)
 
 
-@scenario(tags=("san", "manual"), disks=DISKS, san=SAN, modules=("dm_zero",), timeout=600)
+@scenario(tags=("san", "manual"), disks=DISKS, san=SAN, modules=("dm_zero",), timeout=600, default=False)
 def san_lost_disks_are_replaced_as_documented(lab: Lab) -> None:
     """A leg and the log vanish, and get a new table under a writer. Later the only complete leg vanishes."""
     fill_legs(lab)

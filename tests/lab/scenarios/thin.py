@@ -145,7 +145,8 @@ def thin_mirror_copies_what_was_written(lab: Lab) -> None:
     mirror.down()
 
 
-@scenario(**THIN | {"tags": ("labelled", "san", "thin"), "timeout": 600}, san=San(arrays=(("leg0", "leg2"), ("leg1", "leg3"))))
+@scenario(**THIN | {"tags": ("labelled", "san", "thin"), "timeout": 600}, san=San(arrays=(("leg0", "leg2"), ("leg1", "leg3"))),
+          default=False)
 def thin_luns_get_what_was_written(lab: Lab) -> None:
     """The arrays zero their LUNs by WRITE SAME, through multipath."""
     litter(lab)
@@ -180,7 +181,8 @@ def unzeroed_disk_gets_a_full_copy(lab: Lab, disk: str) -> None:
     mirror.down()
 
 
-@scenario(**SMALL | {"tags": ("labelled", "san", "thin"), "thin": ()}, san=San(arrays=(("leg0", "leg2"), ("leg1", "leg3"))))
+@scenario(**SMALL | {"tags": ("labelled", "san", "thin"), "thin": ()}, san=San(arrays=(("leg0", "leg2"), ("leg1", "leg3"))),
+          default=False)
 def blank_luns_give_a_blank_mirror(lab: Lab) -> None:
     """They begin to zero themselves and then fail. Nothing is left of the samples with which that was found."""
     start_daemons_anew(lab, options=SOON)
@@ -280,7 +282,7 @@ def leg_returns_while_growth_is_zeroed(lab: Lab) -> None:
     mirror.down()
 
 
-@scenario(**THIN | {"disks": dict.fromkeys(NAMES[:3], "40G"), "thin": NAMES[:3]})
+@scenario(**THIN | {"disks": dict.fromkeys(NAMES[:3], "40G"), "thin": NAMES[:3]}, default=False)
 def leg_is_replaced_while_growth_is_zeroed(lab: Lab) -> None:
     """The command leaves the former disk alone, and begins again on the present ones."""
     old, kept, new = disks = NAMES[:3]

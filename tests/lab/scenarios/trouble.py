@@ -144,7 +144,7 @@ def only_a_mirror_that_should_run_is_missed(lab: Lab) -> None:
     assert_fine(node)
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS, default=False)
 def lasting_waits_are_heard(lab: Lab) -> None:
     """A mirror stays suspended on a node with 'event-command = none', and another node stays without quorum."""
     with installed(lab) as mailbox:
@@ -167,7 +167,7 @@ def lasting_waits_are_heard(lab: Lab) -> None:
         mirror.down()
 
 
-@scenario(tags=("trouble",), nodes=1, corosync=False, memory="768M", modules=("dm_zero",))
+@scenario(tags=("trouble",), nodes=1, corosync=False, memory="768M", modules=("dm_zero",), default=False)
 def node_beyond_the_promise_starts_no_mirror(lab: Lab) -> None:
     """It has the highest of 33 IDs, so the log has no block for its backup of the bitmap."""
     node = lab[1]

@@ -12,7 +12,7 @@ def says(node: Node, words: str, status: int, text: str) -> None:
     assert result.status == status and text in result.out + result.err, (words, result)
 
 
-@scenario(tags=("clogctl",), timeout=120)
+@scenario(tags=("clogctl",), timeout=120, default=False)
 def units_and_names_are_understood(lab: Lab) -> None:
     """Times and rates with units, a leg by its device, and a dead node by its name in Corosync."""
     node = lab[1]

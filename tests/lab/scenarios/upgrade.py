@@ -145,7 +145,7 @@ def cluster_is_upgraded_and_goes_back(lab: Lab, release: str) -> None:
     upgrade.end()
 
 
-@scenario(tags=TAGS, timeout=400, variants=variants(RELEASES), only_in_full=RELEASES[:-1])
+@scenario(tags=TAGS, timeout=400, variants=variants(RELEASES), default=False)
 def upgrade_with_a_failed_leg_and_slots(lab: Lab, release: str) -> None:
     """Up and down again under verified writes. Each way, a leg fails and returns while versions are mixed and use slots."""
     first, second, third = lab.nodes
@@ -175,7 +175,7 @@ def upgrade_without_power(lab: Lab) -> ManagedMirror:
     return VersionMirror(lab, TODAY).create()
 
 
-@scenario(tags=TAGS, timeout=400, variants=variants(RELEASES), only_in_full=RELEASES[:-1])
+@scenario(tags=TAGS, timeout=400, variants=variants(RELEASES), default=False)
 def upgrade_after_a_crash_with_slots(lab: Lab, release: str) -> None:
     """Today's daemons read the slots that the release has written, and need not resync everything."""
     fill_legs(lab)
@@ -191,7 +191,7 @@ def upgrade_after_a_crash_with_slots(lab: Lab, release: str) -> None:
     mirror.end()
 
 
-@scenario(tags=TAGS, timeout=400, variants=variants(RELEASES), only_in_full=RELEASES[:-1])
+@scenario(tags=TAGS, timeout=400, variants=variants(RELEASES), default=False)
 def upgrade_after_a_crash_with_a_failed_leg(lab: Lab, release: str) -> None:
     """The first leg lacks data. Today's daemons learn that from what the release has stored."""
     fill_legs(lab)

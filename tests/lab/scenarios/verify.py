@@ -68,13 +68,13 @@ def planted_differences_are_found(lab: Lab) -> None:
     find_planted(lab, ("leg0", "leg1"))
 
 
-@scenario(tags=TAGS, timeout=240, disks=THREE_LEGS)
+@scenario(tags=TAGS, timeout=240, disks=THREE_LEGS, default=False)
 def planted_differences_are_found_on_three_legs(lab: Lab) -> None:
     """The same, and the leg that is not like the others is named."""
     find_planted(lab, ("leg0", "leg1", "leg2"))
 
 
-@scenario(tags=TAGS, timeout=300)
+@scenario(tags=TAGS, timeout=300, default=False)
 def no_false_alarm(lab: Lab) -> None:
     """Three nodes write everywhere, a daemon is killed, a node dies: never is there a difference."""
     fill_legs(lab)
@@ -198,7 +198,7 @@ def name_second_leg_first(mirror: ClusterMirror, _: Node) -> None:
 
 @scenario(tags=TAGS, modules=("dm_zero",), timeout=300,
           variants={"by-clogctl": {"repair": copy_from_second_leg, "args": "--replace-legs on"},
-                    "by-hand": {"repair": name_second_leg_first, "args": ""}}, only_in_full=("by-hand",))
+                    "by-hand": {"repair": name_second_leg_first, "args": ""}}, default=False)
 def first_leg_is_wrong(lab: Lab, repair: Callable[[ClusterMirror, Node], None], args: str) -> None:
     """It gets the data of the second leg while three nodes write, and the mirror has what was written before."""
     fill_legs(lab)
@@ -222,7 +222,7 @@ def first_leg_is_wrong(lab: Lab, repair: Callable[[ClusterMirror, Node], None], 
     mirror.end()
 
 
-@scenario(tags=TAGS, nodes=1, corosync=False)
+@scenario(tags=TAGS, nodes=1, corosync=False, default=False)
 def a_comparison_is_continued(lab: Lab) -> None:
     """Interrupted or out of time it says so, and goes on at its place; with another table it begins anew."""
     node = lab[1]
