@@ -444,10 +444,15 @@ uint64_t settings_fresh_seed(uint64_t number)
 {
 	static const uint64_t origins[] = {THIN_SEEDS, KEPT_DATA_SEEDS, 0, ADOPTED_SEEDS,
 					   THIN_SEEDS};
+	/* Not by the remainder of 5, which chooses the fence-command. */
+	const uint64_t labelled =
+		number | LABEL_SEEDS | origins[number / 5 % (sizeof(origins) / sizeof(origins[0]))];
 
-	if (number >= PLAIN_SEEDS || number % 3)
+	if (number >= PLAIN_SEEDS)
 		return number;
-	return number | LABEL_SEEDS | origins[number % (sizeof(origins) / sizeof(origins[0]))];
+	if (number % 3)
+		return labelled | RECOMMENDED_SEEDS;
+	return number / 25 % 5 ? number : labelled;
 }
 
 /* Returns the bits that a recorded seed would have. Follows draw_engine(), whose choice of fencing it may replace. */
@@ -458,7 +463,7 @@ static uint64_t draw_features(struct settings *settings, uint64_t seed)
 	bool is_recommended;
 
 	random_init(&random, seed, FEATURE_STREAM);
-	is_recommended = random_chance(&random, 600);
+	is_recommended = random_chance(&random, 600) || seed & RECOMMENDED_SEEDS;
 	if (is_recommended) {
 		settings->fencing = true;
 		if (settings->node_count == 1)
@@ -482,8 +487,10 @@ static uint64_t draw_features(struct settings *settings, uint64_t seed)
 
 void settings_draw(struct settings *settings, uint64_t seed)
 {
-	const bool has_labels = (seed & ~(PLAIN_SEEDS - 1) &
-				 ~(KEPT_DATA_SEEDS | ADOPTED_SEEDS | THIN_SEEDS)) == LABEL_SEEDS;
+	const bool has_labels =
+		(seed & ~(PLAIN_SEEDS - 1) &
+		 ~(KEPT_DATA_SEEDS | ADOPTED_SEEDS | THIN_SEEDS | RECOMMENDED_SEEDS)) ==
+		LABEL_SEEDS;
 	const bool is_recorded = seed >= PLAIN_SEEDS && !has_labels;
 	uint64_t features = seed;
 	struct random random;
@@ -550,15 +557,6 @@ bool settings_begin_on_legs(const struct settings *settings)
 bool settings_have_full_promise(const struct settings *settings)
 {
 	return settings->has_labels && settings->fencing && !settings->anchor_is_deaf;
-}
-
-bool settings_are_recommended(uint64_t seed)
-{
-	struct settings settings;
-
-	settings_draw(&settings, seed);
-	return settings_have_full_promise(&settings) && settings.slot_after_writes &&
-	       settings.fault_weights[FAULT_BAD_DISK];
 }
 
 void settings_calm(struct settings *settings, uint64_t seed, uint32_t node_count,

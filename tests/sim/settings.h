@@ -208,13 +208,16 @@ struct settings {
 #define ADOPTED_SEEDS   (UINT64_C(1) << 55)
 /* With this one instead, they are on thin disks, and the part that clients use grows slowly. */
 #define THIN_SEEDS (UINT64_C(1) << 56)
+/* With this one as well, all that is recommended is certain, and not drawn. */
+#define RECOMMENDED_SEEDS (UINT64_C(1) << 57)
 
-/* The seed that a run of fresh seeds uses for this number: every third one has labelled mirrors, some with bare disks. */
+/*
+ * The seed that a run of fresh seeds uses for this number. Two of three have labelled mirrors and all that is recommended. The
+ * others draw their features, and a fifth of them have labels.
+ */
 uint64_t settings_fresh_seed(uint64_t number);
 /* The mirrors are created with their logs on all legs. */
 bool settings_begin_on_legs(const struct settings *settings);
-/* That seed has labels, fencing and slots, and its legs and log devices fail. */
-bool settings_are_recommended(uint64_t seed);
 /* The cluster has all that the promise in docs/reliability.md rests on. */
 bool settings_have_full_promise(const struct settings *settings);
 /* Everything from the seed. */

@@ -60,7 +60,7 @@ static void count_result(void *context, uint64_t seed, const struct run_result *
 	}
 }
 
-static void run_for(double seconds, uint64_t first, bool only_recommended, struct totals *totals)
+static void run_for(double seconds, uint64_t first, struct totals *totals)
 {
 	double end = batch_cpu_seconds() + seconds;
 
@@ -68,10 +68,8 @@ static void run_for(double seconds, uint64_t first, bool only_recommended, struc
 	while (batch_cpu_seconds() < end) {
 		uint64_t seeds[SEEDS_AT_ONCE];
 
-		for (size_t count = 0; count < SEEDS_AT_ONCE; first++) {
-			seeds[count] = settings_fresh_seed(first);
-			count += !only_recommended || settings_are_recommended(seeds[count]);
-		}
+		for (size_t i = 0; i < SEEDS_AT_ONCE; i++)
+			seeds[i] = settings_fresh_seed(first++);
 		batch_run(NULL, seeds, SEEDS_AT_ONCE, count_result, totals);
 	}
 }
@@ -129,7 +127,6 @@ static void usage(FILE *out)
 		"  --seed-file    the seeds in FILE, one a line\n"
 		"  --seconds      fresh seeds, for that many seconds of CPU\n"
 		"  --first        the first of the fresh seeds; else it comes from the clock\n"
-		"  --recommended  only fresh seeds with labels, fencing, slots and failing disks\n"
 		"  --seed         that one; with --trace, tell all that happens\n"
 		"  --scenario     that story; with --trace, tell all that happens\n"
 		"  --tellings     how often each story is told, with other delays (8)\n"
@@ -170,7 +167,6 @@ struct arguments {
 	bool counts;
 	bool cost;
 	bool excuses;
-	bool recommended;
 };
 
 /* 0 to go on, or the exit status plus one. */
@@ -188,7 +184,6 @@ static int parse(int argc, char **argv, struct arguments *arguments)
 		{"counts", no_argument, NULL, 'C'},
 		{"cost", no_argument, NULL, 'K'},
 		{"excuses", no_argument, NULL, 'E'},
-		{"recommended", no_argument, NULL, 'R'},
 		{"help", no_argument, NULL, 'h'},
 		{0},
 	};
@@ -217,8 +212,6 @@ static int parse(int argc, char **argv, struct arguments *arguments)
 			arguments->cost = true;
 		else if (option == 'E')
 			arguments->excuses = true;
-		else if (option == 'R')
-			arguments->recommended = true;
 		else {
 			usage(option == 'h' ? stdout : stderr);
 			return option == 'h' ? 1 : 3;
@@ -255,8 +248,7 @@ int main(int argc, char **argv)
 	if (arguments.file)
 		run_file(arguments.file, &totals);
 	if (arguments.seconds)
-		run_for(strtod(arguments.seconds, NULL), arguments.first, arguments.recommended,
-			&totals);
+		run_for(strtod(arguments.seconds, NULL), arguments.first, &totals);
 	if (!arguments.file && !arguments.seconds)
 		return failed != 0;
 	if (arguments.counts)
