@@ -12,6 +12,7 @@
 #include "daemons/clogctl/print/metrics_text.h"
 #include "daemons/clogctl/print/trouble.h"
 #include "daemons/clogd/control/status_json.h"
+#include "daemons/shared/client/status_aliases.h"
 #include "tests/lib/engine_harness.h"
 #include "tests/unit/clogctl_samples.h"
 
@@ -77,6 +78,7 @@ static void print_status(const struct engine *engine)
 
 	text = status_json(&sources);
 	json = json_tokener_parse(text);
+	status_aliases_remove(json);
 
 	print_members("", json);
 	json_object_put(json);

@@ -467,13 +467,21 @@ static void the_note_of_legs_on_a_log_device_is_read(void **state)
 #define COMPLETE_ID   "label.8edd22bb6339929e6e1fd76361ed922a"
 #define METADATA_SIZE (2U << 20)
 
-static void read_label(const char *name, struct label *label)
+/* Returns the disk's metadata, for the caller to free. */
+static uint8_t *read_disk(const char *name, struct label *label)
 {
 	uint8_t *bytes = memory_new(1, METADATA_SIZE);
 
 	(void)read_hex(name, bytes, METADATA_SIZE);
 	label_decode(bytes, label);
 	assert_int_equal(label->kind, LABEL_VALID);
+	return bytes;
+}
+
+static void read_label(const char *name, struct label *label)
+{
+	uint8_t *bytes = read_disk(name, label);
+
 	(void)label_add_copy(bytes + LABEL_COPY_OFFSET, label);
 	assert_string_equal(label->header.name, "data");
 	assert_string_equal(label->header.uuid, LABELLED_UUID);
@@ -517,13 +525,11 @@ static void labels_say_which_leg_is_complete(void **state)
 
 static void the_log_area_of_a_labelled_disk_is_read(void **state)
 {
-	uint8_t *bytes = memory_new(1, METADATA_SIZE);
 	struct disklog_header header;
 	struct label label;
+	uint8_t *bytes = read_disk("complete-leg.hex", &label);
 
 	(void)state;
-	(void)read_hex("complete-leg.hex", bytes, METADATA_SIZE);
-	label_decode(bytes, &label);
 	disklog_header_decode(bytes + label.header.log_offset_bytes, &header);
 	assert_int_equal(header.owner, disklog_owner(LABELLED_UUID));
 	assert_int_equal(header.devices_id, label.record.entry.layout.devices_id);
@@ -604,17 +610,6 @@ static void fencings_and_rings_are_read(void **state)
 #define FAILED_ID      "label.9631a6d391dfa78c36a473862216bc71"
 #define FAILED_WWID    "naa.6001405d40bedf6904d84ee1970ca4aa"
 
-/* For the caller to free. */
-static uint8_t *read_mapped_leg(struct label *label)
-{
-	uint8_t *bytes = memory_new(1, METADATA_SIZE);
-
-	(void)read_hex("complete-leg.hex", bytes, METADATA_SIZE);
-	label_decode(bytes, label);
-	assert_int_equal(label->kind, LABEL_VALID);
-	return bytes;
-}
-
 static void the_write_map_is_read(void **state)
 {
 	const struct logargs table = {.length_sectors = MAPPED_REGIONS * 1024ULL,
@@ -622,7 +617,7 @@ static void the_write_map_is_read(void **state)
 				      .region_count = MAPPED_REGIONS,
 				      .has_reserve = true};
 	struct label label;
-	uint8_t *bytes = read_mapped_leg(&label);
+	uint8_t *bytes = read_disk("complete-leg.hex", &label);
 	struct regionset *unwritten =
 		diskmap_decode(bytes + LABEL_MAP_OFFSET, disklog_owner(MAPPED_UUID), &table);
 
@@ -640,7 +635,7 @@ static void the_log_on_a_leg_says_what_another_one_lacks(void **state)
 {
 	char stand_in[DISK_ID_SIZE];
 	struct label label;
-	uint8_t *bytes = read_mapped_leg(&label);
+	uint8_t *bytes = read_disk("complete-leg.hex", &label);
 	const uint8_t *log = bytes + label.header.log_offset_bytes;
 
 	(void)state;
@@ -660,7 +655,7 @@ static void the_log_on_a_leg_says_what_another_one_lacks(void **state)
 static void the_backup_of_a_header_is_read(void **state)
 {
 	struct label label;
-	uint8_t *bytes = read_mapped_leg(&label);
+	uint8_t *bytes = read_disk("complete-leg.hex", &label);
 
 	(void)state;
 	memset(bytes, 0, LABEL_RING_OFFSET);
@@ -693,7 +688,7 @@ static void the_names_of_a_failed_disk_are_read(void **state)
 	bytes_free(&published);
 	bytes_free(&saved);
 
-	free(read_mapped_leg(&label));
+	free(read_disk("complete-leg.hex", &label));
 	assert_true(label_record_get_wwid(&label.record, FAILED_ID, wwid));
 	assert_string_equal(wwid, FAILED_WWID);
 }

@@ -98,7 +98,7 @@ bool label_file_follow_daemon(struct label_record *record)
 
 /* --- the daemon --- */
 
-/* As daemons/clogd/runtime/labels.c. */
+/* As daemons/clogd/runtime/links/labels.c. */
 bool labelled_tell_daemon(const char *action, const char *uuid)
 {
 	const struct process *process = process_current();

@@ -99,7 +99,7 @@ void daemon_settle(struct daemon *daemon)
 		    deadline_ms);
 }
 
-/* It cannot know which requests were lost, and some are never repeated (daemons/clogd/runtime/lifecycle.h). */
+/* It cannot know which requests were lost, and some are never repeated (daemons/clogd/runtime/loop/lifecycle.h). */
 static void begin_again(struct daemon *daemon)
 {
 	daemon->overrun = false;

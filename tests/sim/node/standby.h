@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon's standby process (daemons/clogd/runtime/standby.h). It listens while a kernel reconnects, and answers that
+ * The daemon's standby process (daemons/clogd/runtime/loop/standby.h). It listens while a kernel reconnects, and answers that
  * kernel's RESUME if the daemon ends. If it is killed too, its notes tell the next daemon, and its anchor
  * (daemons/clogd/kernel/anchor.h) takes each RESUME without answering for as long as a note is left.
  */

@@ -54,7 +54,7 @@ struct legs_entry store_published_entry(const struct node *node, uint32_t mirror
 void store_keep_label(struct daemon *daemon, uint32_t mirror, const struct label_record *record);
 /* The node is reinstalled, while it is off. */
 void store_lose(struct node *node);
-/* As labels_helper_ended() in daemons/clogd/runtime/labels.c. */
+/* As labels_helper_ended() in daemons/clogd/runtime/links/labels.c. */
 void store_share_generations(struct daemon *daemon, const char *uuid);
 
 #endif
