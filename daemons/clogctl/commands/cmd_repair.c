@@ -181,7 +181,7 @@ static int repair_disk(struct repair *repair, const struct labelled_node *node)
 		printf("The label of %s is intact\n", request->path);
 		return CTL_FINE;
 	}
-	if (label_file_has_unlabelled(request->disk.hardware_id, ""))
+	if (*label_file_find_unlabelled(request->disk.hardware_id, "").name)
 		return command_fail_to(repair->command,
 				       "%s is a mirror's leg that has no label: its data begins at "
 				       "its first sector",

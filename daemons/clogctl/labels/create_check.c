@@ -30,7 +30,8 @@ void create_check_survey(struct create_request *request)
 			disk_probe_all(&disk->path, 1, LABEL_DISK_PATIENT_MS, &disk->probe);
 		if (!disk->disk.error && !disk->probe.error)
 			disk_loss_read(disk->path, &disk->disk.label, &disk->contents);
-		disk->is_unlabelled_leg = label_file_has_unlabelled(disk->disk.hardware_id, "");
+		disk->is_unlabelled_leg =
+			*label_file_find_unlabelled(disk->disk.hardware_id, "").name;
 		if (*disk->disk.label.header.uuid)
 			disk->use = labelled_find_use(&disk->disk.label);
 	}

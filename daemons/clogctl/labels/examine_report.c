@@ -53,13 +53,11 @@ static const char *state_of(const struct label_disk *disk, const struct label_re
 
 static bool has_log(const struct label_record *newest, const struct label *label)
 {
-	const char *log = newest->members[LEGS_LOG_PLACE].id;
 	enum label_state state = label_judge(newest, label);
 
-	if (newest->entry.layout.log_in_memory)
-		return false;
-	return label_is_stand_in(log) ? state == LABEL_COMPLETE || state == LABEL_SYNCING
-				      : label_is_log_of(log, label->header.id);
+	return label_is_stand_in(newest->members[LEGS_LOG_PLACE].id) &&
+	       !newest->entry.layout.log_in_memory &&
+	       (state == LABEL_COMPLETE || state == LABEL_SYNCING);
 }
 
 /* Another device with the label of this disk, if the two cannot be told apart and are not paths to one disk; else NULL. */
@@ -106,11 +104,11 @@ static struct json_object *describe_disk(const struct label_scan *scan,
 		add_text(object, "mirror", header->name);
 		add_text(object, "uuid", header->uuid);
 	} else if (*disk->hardware_id) {
-		char name[LABEL_NAME_SIZE];
+		const struct label_file_mirror mirror =
+			label_file_find_unlabelled(disk->hardware_id, "");
 
-		label_file_name_unlabelled(disk->hardware_id, name);
-		if (*name)
-			add_text(object, "mirror", name);
+		if (*mirror.name)
+			add_text(object, "mirror", mirror.name);
 	}
 	if (disk->label.kind != LABEL_VALID)
 		return object;

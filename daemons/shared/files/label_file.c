@@ -59,8 +59,7 @@ void label_file_list(void *context, void (*take)(void *context, const struct lab
 
 struct unlabelled_search {
 	const char *hardware_id, *other_id;
-	bool is_found;
-	char *name; /* NULL, or room for that of the mirror */
+	struct label_file_mirror found;
 };
 
 static void search_unlabelled(void *context, const struct label_record *record)
@@ -74,28 +73,18 @@ static void search_unlabelled(void *context, const struct label_record *record)
 	if (!disk_set_file_load(record->uuid, &set, &node))
 		label_record_get_set(record, &set);
 	place = disk_set_place_of(&set, search->hardware_id);
-	if (place >= 0 && place != disk_set_place_of(&set, search->other_id)) {
-		search->is_found = true;
-		if (search->name)
-			memcpy(search->name, record->name, LABEL_NAME_SIZE);
-	}
+	if (place >= 0 && place != disk_set_place_of(&set, search->other_id))
+		memcpy(search->found.name, record->name, LABEL_NAME_SIZE);
 	disk_set_free(&set);
 }
 
-bool label_file_has_unlabelled(const char *hardware_id, const char *other_id)
+struct label_file_mirror label_file_find_unlabelled(const char *hardware_id, const char *other_id)
 {
 	struct unlabelled_search search = {.hardware_id = hardware_id, .other_id = other_id};
 
 	if (!label_is_id(hardware_id))
 		label_file_list(&search, search_unlabelled);
-	return search.is_found;
-}
-
-void label_file_name_unlabelled(const char *hardware_id, char name[LABEL_NAME_SIZE])
-{
-	*name = '\0';
-	label_file_list(&(struct unlabelled_search){hardware_id, "", .name = name},
-			search_unlabelled);
+	return search.found;
 }
 
 void label_file_set_down(const char *uuid, bool is_down)

@@ -18,13 +18,12 @@ int label_file_store(const struct label_record *record);
 bool label_file_load(const char *uuid, struct label_record *record);
 void label_file_remove(const char *uuid);
 void label_file_list(void *context, void (*take)(void *context, const struct label_record *record));
-/*
- * Whether one of these mirrors uses the disk with that identity without a label, and no node knows that disk as `other_id`, which
- * may be "".
- */
-bool label_file_has_unlabelled(const char *hardware_id, const char *other_id);
-/* The name of that mirror, or "". */
-void label_file_name_unlabelled(const char *hardware_id, char name[LABEL_NAME_SIZE]);
+
+struct label_file_mirror {
+	char name[LABEL_NAME_SIZE]; /* "": there is none */
+};
+/* Which of these mirrors uses the disk with that identity without a label, unless a node knows that disk as `other_id`, or "". */
+struct label_file_mirror label_file_find_unlabelled(const char *hardware_id, const char *other_id);
 
 /* Whether "clogctl down" was the last command for the mirror since this node booted, or the boot has left it to Pacemaker. */
 void label_file_set_down(const char *uuid, bool is_down);

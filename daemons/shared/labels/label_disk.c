@@ -238,7 +238,7 @@ static bool is_label_in_data(const struct label_disk *disk)
 
 	return disk->label.kind != LABEL_TOO_NEW && *disk->hardware_id &&
 	       strcmp(labelled_id, disk->hardware_id) != 0 &&
-	       label_file_has_unlabelled(disk->hardware_id, labelled_id);
+	       *label_file_find_unlabelled(disk->hardware_id, labelled_id).name;
 }
 
 static int read_disk(const char *number, const void *request, void *result)
