@@ -37,7 +37,7 @@ AC_DEFUN([CLOGD_PKG], [PKG_CHECK_MODULES([$1], [$2], [], [
 if test -z "$PKG_CONFIG"; then
 	CLOGD_MISSING([pkg-config], [pkg-config])
 fi
-dnl quorum_model_initialize() came with Corosync 3.1.0, qb_ipcc_connect_async() with libqb 2.0.5.
+dnl quorum_model_initialize() came with Corosync 3.1.0.
 CLOGD_PKG([CPG], [libcpg >= 3.1.0], [libcpg-dev, of Corosync])
 CLOGD_PKG([CMAP], [libcmap >= 3.1.0], [libcmap-dev, of Corosync])
 CLOGD_PKG([QUORUM], [libquorum >= 3.1.0], [libquorum-dev, of Corosync])

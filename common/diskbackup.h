@@ -52,7 +52,7 @@ uint64_t diskbackup_encode(const struct diskbackup *backup, uint32_t owner,
 
 /* `bytes` is all DISKBACKUP_BYTES in both functions. Several backups that count are merged; `slots_epoch` stays 0. */
 struct diskbackup diskbackup_newest(const uint8_t *bytes, uint32_t owner);
-/* One that counts lacks the 1 in byte 511: its writer was an older daemon, which does not keep the write map (diskmap.h). */
+/* One that counts lacks the 1 in byte 511: its writer was a daemon before 1.0, which did not keep the write map (diskmap.h). */
 bool diskbackup_is_of_older_daemon(const uint8_t *bytes, uint32_t owner);
 
 /*

@@ -10,7 +10,8 @@
  * Each block has a magic number (64 bits), a hash of the rest (64) and disklog_owner() (32). Then the first one has the first zeroed
  * sector and the one behind the last (64 each). The others have the count of regions (64), and from byte 64 on the bits.
  *
- * Older versions do not keep the map. So it counts only beside a stamp in the first block of the log, which they overwrite.
+ * Versions before 1.0 may have written to the mirror without keeping the map. So the map counts only beside a stamp in the first
+ * block of the log, which these versions have overwritten.
  */
 #ifndef CLOGD_DISKMAP_H
 #define CLOGD_DISKMAP_H

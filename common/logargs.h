@@ -22,7 +22,7 @@ enum log_sync {
 	LOG_SYNC_NONE = 2,  /* nosync */
 };
 
-/* "clogctl up" adds this word. Older daemons refuse it: they would change legs without writing that into the labels. */
+/* "clogctl up" adds this word. */
 #define LOGARGS_LABELLED "labelled"
 /*
  * The device above a labelled mirror is shorter by one region, so that nothing writes to the last one. A kernel that

@@ -24,7 +24,6 @@
 #include "cluster/engine/marks/copywait.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/marks/retained.h"
-#include "cluster/engine/marks/slot.h"
 #include "cluster/engine/marks/unflushed.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/livetable.h"
@@ -298,9 +297,6 @@ void engine_view(struct engine *engine, uint64_t now_ms, const struct view *view
 	identity_begin(engine);
 	proposals_cancel_all(engine);
 	regionwatch_doubt(engine);
-	/* Ahead of this node's HELLO, so that the state has no slots when an older daemon is to get it. */
-	for (struct locallog *log = engine->logs; log; log = log->next)
-		slot_end(engine, log);
 	split_brain_view(engine, view);
 	commands_view(engine, view);
 	membership_view(engine->membership, view);
@@ -558,11 +554,6 @@ void engine_legs_changed(struct engine *engine, uint64_t now_ms, const char *uui
 	finish(engine);
 }
 
-bool engine_should_spread_log(const struct engine *engine, const char *uuid)
-{
-	return legs_should_spread_log(engine, uuid);
-}
-
 void engine_note_replaced_legs(struct engine *engine, const char *uuid, uint32_t devices_id,
 			       uint16_t places)
 {
@@ -598,7 +589,7 @@ enum engine_limit engine_limit_resync(struct engine *engine, uint64_t now_ms, co
 				      uint64_t bytes_per_second)
 {
 	struct wire_op op = {.kind = OP_LIMIT, .rate = bytes_per_second};
-	bool is_heard = !node_is_frozen(engine) && node_all_read(engine, OP_LIMIT);
+	bool is_heard = !node_is_frozen(engine) && membership_is_settled(engine->membership);
 
 	arrive(engine, now_ms);
 	if (*uuid && !locallog_find(engine, uuid) && !replica_find(engine->replica, uuid))
@@ -610,11 +601,6 @@ enum engine_limit engine_limit_resync(struct engine *engine, uint64_t now_ms, co
 		node_send(engine, NULL, &op);
 	finish(engine);
 	return is_heard ? ENGINE_LIMIT_EVERYWHERE : ENGINE_LIMIT_HERE;
-}
-
-uint8_t engine_first_leg(const struct engine *engine, const char *uuid, uint32_t devices_id)
-{
-	return legs_first(engine, uuid, devices_id);
 }
 
 void engine_leg_failed(struct engine *engine, uint64_t now_ms, const char *uuid)

@@ -140,8 +140,6 @@ void engine_spread_reads(struct engine *engine, uint64_t now_ms, const char *uui
  */
 enum engine_limit engine_limit_resync(struct engine *engine, uint64_t now_ms, const char *uuid,
 				      uint64_t bytes_per_second);
-/* The leg that a table with this number should name first, by its place in the usual order: 0, unless that one lacks data. */
-uint8_t engine_first_leg(const struct engine *engine, const char *uuid, uint32_t devices_id);
 /* The kernel had an error of a leg of that mirror, which it may not tell the log of. */
 void engine_leg_failed(struct engine *engine, uint64_t now_ms, const char *uuid);
 /*
@@ -265,7 +263,7 @@ struct engine_log_status {
 	size_t leg_count;
 	bool degraded;         /* not all legs, or not the log device, are in use with all data */
 	bool resync_finishing; /* all regions are in sync, but no other leg can replace the first yet */
-	bool left_alone; /* no disk is taken out of use, or back: some daemon is older, or switched off */
+	bool left_alone; /* no disk is taken out of use, or back: some node has `replace-legs = off` */
 	uint64_t missed; /* regions that a leg that is not in use lacks */
 	/* Of the log device, as `id` and `verified` of a leg. */
 	const char *log_id;
@@ -293,9 +291,8 @@ struct engine_log_status {
 struct engine_status {
 	uint32_t node;
 	uint16_t protocol;
-	bool quorate;            /* for certain */
-	bool joined;             /* state is that of the cluster */
-	bool keeps_logs_on_legs; /* all members can */
+	bool quorate; /* for certain */
+	bool joined;  /* state is that of the cluster */
 	const uint32_t *members;
 	size_t member_count;
 	struct nodelist
@@ -303,8 +300,9 @@ struct engine_status {
 	struct nodelist unfenced;    /* have failed: legs do not change until they are fenced */
 	struct nodelist dropped_out; /* were lost while their daemons ran, and are not back */
 	struct nodelist fencing_on;  /* the other nodes that have `fencing = on` */
-	uint64_t ring;               /* Corosync's */
-	struct fencings fenced;      /* confirmed, and their daemons are not back */
+	struct nodelist too_old; /* whose daemons are refused, because they are older than 1.0 */
+	uint64_t ring;           /* Corosync's */
+	struct fencings fenced;  /* confirmed, and their daemons are not back */
 	const struct engine_fencing
 		*fencings; /* the last runs of the fence-command, the oldest first */
 	size_t fencing_count;
@@ -322,8 +320,6 @@ size_t engine_hanging_nodes(const struct engine *engine, const char *uuid, uint8
 			    uint32_t nodes[VIEW_NODES_MAX]);
 /* This node's kernel has a table of that log, live or not, as far as this daemon knows. */
 bool engine_has_table(const struct engine *engine, const char *uuid);
-/* An older version has put that mirror's log on one leg, and now is the time to propose auto_repair_of_log(). */
-bool engine_should_spread_log(const struct engine *engine, const char *uuid);
 /* Ordered events seen so far. */
 uint64_t engine_position(const struct engine *engine);
 /*

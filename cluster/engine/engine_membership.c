@@ -50,7 +50,7 @@ static void port_save(void *context, struct bytes_buffer *buffer)
 	legs_tell_all(engine);
 	identity_tell_all(engine);
 	unfenced_tell(engine);
-	fenced_tell_joiner(engine);
+	fenced_tell(engine);
 	old_writes_tell_joiner(engine);
 }
 
@@ -208,22 +208,26 @@ static void port_outdated(void *context)
 		marks_stop_settling(log);
 }
 
+static void port_found_too_old(void *context, uint32_t node, bool must_leave)
+{
+	struct engine *engine = context;
+
+	node_report(engine, REPORT_ERROR, "clogd on node %u is older than 1.0, %s", node,
+		    must_leave ? "so this daemon ends: stop the mirrors and clogd on all nodes, "
+				 "upgrade them all, and start clogd again"
+			       : "and is refused: stop clogd there, and upgrade it");
+	if (must_leave && engine->ports.leave)
+		engine->ports.leave(engine->ports.context);
+}
+
 struct membership_ports engine_membership_ports(struct engine *engine)
 {
 	/* With one node that leaves its legs alone all do. */
-	uint32_t legs = legs_are_switched_on(engine) ? 0 : wire_capability(OP_LEGS);
-	uint32_t records = engine->ports.look_at_legs ? 0 : wire_capability(OP_RECORD);
-	uint32_t disks = engine->ports.identify_disks ? 0 : wire_capability(OP_DISKS);
-	uint32_t labels = engine->ports.advance_labels ? 0 : wire_capability(OP_GENERATIONS);
-	uint32_t proposals = engine->ports.prepare ? 0 : wire_capability(OP_PROPOSAL);
-	uint32_t repairs = engine->ports.repair_region ? WIRE_REPAIRS_SECTORS : 0;
-	uint32_t log_areas = engine->ports.advance_labels ? WIRE_LOGS_ON_LEGS : 0;
+	uint32_t left_out = legs_are_switched_on(engine) ? 0 : wire_capability(OP_LEGS);
 
 	return (struct membership_ports){
 		.context = engine,
-		.capabilities =
-			(WIRE_CAPABILITIES & ~legs & ~records & ~disks & ~labels & ~proposals) |
-			repairs | log_areas,
+		.capabilities = WIRE_CAPABILITIES & ~left_out,
 		.piece_bytes = engine->settings.snapshot_piece_bytes,
 		.send = port_send,
 		.position = port_position,
@@ -237,5 +241,6 @@ struct membership_ports engine_membership_ports(struct engine *engine)
 		.apply_view = port_apply_view,
 		.live = port_live,
 		.outdated = port_outdated,
+		.found_too_old = port_found_too_old,
 	};
 }

@@ -55,13 +55,13 @@ void engine_status(const struct engine *engine, struct engine_status *status)
 		.protocol = membership_version(engine->membership),
 		.quorate = engine->quorum == QUORUM_YES,
 		.joined = membership_is_live(engine->membership),
-		.keeps_logs_on_legs = legs_can_have_logs(engine),
 		.other_half = split_brain_other_half(engine),
 		.ring = engine->quorum_ring,
 		.fenced = fenced_list(engine),
 		.unfenced = nodes_list(&engine->nodes, NODE_UNFENCED, 0),
 		.dropped_out = nodes_list(&engine->nodes, NODE_DROPPED_OUT, NODE_IN_RING),
 		.fencing_on = nodes_list(&engine->nodes, NODE_FENCING_ON, 0),
+		.too_old = membership_list_refused(engine->membership),
 		.counters = &counter,
 		.counter_count = 1,
 		.settings = &engine->settings,
@@ -340,12 +340,11 @@ static void describe_legs(const struct engine *engine, struct lists *lists,
 	if (strcmp(status->state, "active") != 0 || !status->degraded)
 		return;
 	if (status->left_alone && (flaws.unused || flaws.is_copying || status->log_in_memory))
-		(void)snprintf(
-			lists->legs_reason, sizeof(lists->legs_reason),
-			"%s, and stays so while a node has 'replace-legs = off' or an older clogd",
-			flaws.unused       ? "a leg is not in use"
-			: flaws.is_copying ? "a leg is listed as incomplete"
-					   : "the log device is not in use");
+		(void)snprintf(lists->legs_reason, sizeof(lists->legs_reason),
+			       "%s, and stays so while a node has 'replace-legs = off'",
+			       flaws.unused       ? "a leg is not in use"
+			       : flaws.is_copying ? "a leg is listed as incomplete"
+						  : "the log device is not in use");
 	else if (flaws.unused && lists->legs[flaws.unused - 1].offline)
 		(void)snprintf(lists->legs_reason, sizeof(lists->legs_reason),
 			       "leg %zu of %zu was taken out of use: the mirror continues without "

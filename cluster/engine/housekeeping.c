@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/engine/housekeeping.h"
-#include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/livetable.h"
 #include "cluster/engine/node/node.h"
@@ -166,32 +165,6 @@ static void check_nodes(struct engine *engine)
 	}
 }
 
-/* An older daemon gets no state while a slot is unread, and what a log writer reads cannot be ordered beside it. */
-static void check_slots(struct engine *engine)
-{
-	if (!node_some_cannot_read(engine, OP_SLOT_READ))
-		return;
-	for (size_t i = 0; i < replica_log_count(engine->replica); i++)
-		if (replica_log(engine->replica, i)->unread_slots)
-			peers_give_up_slots(engine, replica_log(engine->replica, i),
-					    "an older clogd has joined");
-}
-
-/* Nor while a mirror has a write map, which it would not keep. */
-static void check_maps(struct engine *engine)
-{
-	if (!node_some_cannot_read(engine, OP_ATTACH_MAP))
-		return;
-	for (size_t i = 0; i < replica_log_count(engine->replica); i++) {
-		const struct regionlog *state = replica_log(engine->replica, i);
-
-		if (!state->unwritten)
-			continue;
-		logdisk_report_map_lost(engine, state->uuid, "a node runs an older clogd");
-		node_send_of(engine, state->uuid, OP_WANT);
-	}
-}
-
 /* Another node's word that this one was fenced may be from before it came back, and have reached all only now. */
 static void say_present_again(struct engine *engine)
 {
@@ -211,11 +184,6 @@ void housekeeping_run(struct engine *engine)
 	engine->housekeeping_ms = engine->now_ms + HOUSEKEEPING_MS;
 	livetable_tidy(engine);
 	prove_state(engine);
-	/* Also while frozen: the proof of the state may have to wait for the older daemon. */
-	if (engine->quorum == QUORUM_YES && membership_is_server(engine->membership)) {
-		check_slots(engine);
-		check_maps(engine);
-	}
 	/* That wait ends only with a confirmation, and a confirmation counts only from a daemon that is present. */
 	if (awaits_other_half(engine))
 		say_present_again(engine);

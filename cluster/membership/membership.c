@@ -62,6 +62,7 @@ static void take_members(struct membership *membership, const struct view *view)
 	}
 	membership->member_count = view->member_count;
 	memcpy(membership->members, kept, view->member_count * sizeof(kept[0]));
+	membership_update_accepted(membership);
 }
 
 static void note_merged(struct membership *membership, const struct view *view)
@@ -144,7 +145,7 @@ static bool has_leavers(const struct view *view)
 
 static void follow_view(struct membership *membership, const struct view *view)
 {
-	/* No event of the order: older daemons do not count it. */
+	/* No event of the order (view.h). */
 	if (view->corrects)
 		return;
 	if (membership->live)
@@ -182,7 +183,7 @@ void membership_snapshot_begin(struct membership *membership, uint32_t node,
 		exchange_serve(membership);
 	}
 	if (begin->joiner == membership->node && begin->join_id == membership->join_id &&
-	    !membership->live)
+	    !membership->live && !membership->must_leave)
 		transfer_in_begin(membership->incoming, node, begin->transfer_id);
 }
 
@@ -334,7 +335,7 @@ void membership_disconnected(struct membership *membership)
 {
 	membership->cut_off = true;
 	membership->parted = true;
-	membership->member_count = 0;
+	membership->member_count = membership->accepted.count = 0;
 	membership->is_exchanging = false;
 	membership->capabilities = 0;
 	membership->quorum = QUORUM_NO;
@@ -357,7 +358,7 @@ bool membership_applies_ops(const struct membership *membership)
 
 bool membership_is_member(const struct membership *membership, uint32_t node)
 {
-	return membership_find(membership, node) != NULL;
+	return nodelist_has(&membership->accepted, node);
 }
 
 uint32_t membership_capabilities(const struct membership *membership)
@@ -365,12 +366,19 @@ uint32_t membership_capabilities(const struct membership *membership)
 	return membership->is_exchanging ? 0 : membership->capabilities;
 }
 
-uint32_t membership_find_unable(const struct membership *membership, uint32_t capability)
+bool membership_is_settled(const struct membership *membership)
 {
+	return membership->member_count > 0 && !membership->is_exchanging;
+}
+
+struct nodelist membership_list_refused(const struct membership *membership)
+{
+	struct nodelist refused = {0};
+
 	for (size_t i = 0; i < membership->member_count; i++)
-		if (capability & ~membership->members[i].capabilities)
-			return membership->members[i].node;
-	return 0;
+		if (membership->members[i].is_too_old)
+			nodelist_add(&refused, membership->members[i].node);
+	return refused;
 }
 
 bool membership_is_in_exchange(const struct membership *membership)
@@ -385,6 +393,6 @@ uint8_t membership_version(const struct membership *membership)
 
 const uint32_t *membership_members(const struct membership *membership, size_t *count)
 {
-	*count = membership->member_count;
-	return membership->nodes;
+	*count = membership->accepted.count;
+	return membership->accepted.nodes;
 }

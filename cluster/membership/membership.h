@@ -10,6 +10,9 @@
  * serves: it announces a snapshot by an ordered message, so that its place in
  * the order is known to all, and sends the bytes behind it. The joiner keeps
  * what is ordered after the announcement and applies it on top.
+ *
+ * A daemon that is older than 1.0 takes part in state exchanges, but gets no snapshot, and so never answers its kernel. To the
+ * engine it is no member. If it has the state already, or a daemon of 1.0 would send it one, this daemon has to leave instead.
  */
 #ifndef CLOGD_CLUSTER_MEMBERSHIP_H
 #define CLOGD_CLUSTER_MEMBERSHIP_H
@@ -19,6 +22,7 @@
 #include <stdint.h>
 
 #include "cluster/group/view.h"
+#include "cluster/state/nodelist.h"
 #include "cluster/state/wire/wire.h"
 
 struct membership;
@@ -50,6 +54,8 @@ struct membership_ports {
 	void (*live)(void *context);
 	/* This node's state is not the cluster's any more; it will be replaced. */
 	void (*outdated)(void *context);
+	/* A state exchange has found a daemon older than 1.0 on `node`. With `must_leave`, this daemon gets no state beside it. */
+	void (*found_too_old)(void *context, uint32_t node, bool must_leave);
 };
 
 struct membership *membership_new(uint32_t node, uint64_t join_seed,
@@ -111,10 +117,12 @@ bool membership_majority_lost_quorum(const struct membership *membership);
 bool membership_is_server(const struct membership *membership);
 /* The version all members speak. */
 uint8_t membership_version(const struct membership *membership);
-/* What all members are able to (wire.h says how to use it); nothing while it is not known of each. */
+/* What all members are able to (wire.h says how to use it); nothing unless membership_is_settled(). */
 uint32_t membership_capabilities(const struct membership *membership);
-/* After the state exchange: a member that lacks this ability, or 0. */
-uint32_t membership_find_unable(const struct membership *membership, uint32_t capability);
+/* This daemon is connected, and no state exchange is under way: what it sends now reaches all members that it knows of. */
+bool membership_is_settled(const struct membership *membership);
+/* The nodes whose daemons are refused, because they are older than 1.0. */
+struct nodelist membership_list_refused(const struct membership *membership);
 /* Some members have not answered the state exchange yet. */
 bool membership_is_in_exchange(const struct membership *membership);
 const uint32_t *membership_members(const struct membership *membership, size_t *count);

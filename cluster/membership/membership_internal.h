@@ -18,6 +18,7 @@ struct member {
 	uint64_t position;
 	uint8_t version_min, version_max;
 	uint32_t capabilities;
+	bool is_too_old; /* its HELLO lacks some of WIRE_REQUIRED_CAPABILITIES */
 };
 
 struct membership {
@@ -57,12 +58,16 @@ struct membership {
 	struct member members[VIEW_NODES_MAX];
 	uint32_t nodes[VIEW_NODES_MAX];
 	size_t member_count;
+	struct nodelist accepted; /* the members that are not too old, in the same order */
+	bool must_leave;          /* as the last state exchange has found */
 	struct transfer_in *incoming;
 	struct transfer_out *outgoing;
 };
 
 /* --- standing.c --- */
 struct member *membership_find(const struct membership *membership, uint32_t node);
+/* After a change of the members, or of what is known of their age. */
+void membership_update_accepted(struct membership *membership);
 bool membership_was_in_last_quorum(const struct membership *membership, uint32_t node);
 /*
  * Whether lost nodes may have been quorate without this one, although this node has never heard that it lacked quorum.

@@ -10,6 +10,14 @@ struct member *membership_find(const struct membership *membership, uint32_t nod
 	return NULL;
 }
 
+void membership_update_accepted(struct membership *membership)
+{
+	membership->accepted.count = 0;
+	for (size_t i = 0; i < membership->member_count; i++)
+		if (!membership->members[i].is_too_old)
+			nodelist_add(&membership->accepted, membership->members[i].node);
+}
+
 bool membership_is_live(const struct membership *membership)
 {
 	/* Cut off, it may be the authority yet, but the state exchange has to say so first. */

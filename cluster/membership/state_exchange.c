@@ -77,7 +77,7 @@ void exchange_serve(struct membership *membership)
 	for (size_t i = 0; i < membership->member_count; i++) {
 		const struct member *member = &membership->members[i];
 
-		if (member->join_id != 0 && member->state != HELLO_LIVE)
+		if (member->join_id != 0 && member->state != HELLO_LIVE && !member->is_too_old)
 			transfer_out_start(membership->outgoing, &membership->ports, member->node,
 					   member->join_id);
 	}
@@ -109,6 +109,8 @@ void exchange_agree(struct membership *membership)
 
 	membership->capabilities = UINT32_MAX;
 	for (size_t i = 0; i < membership->member_count; i++) {
+		if (membership->members[i].is_too_old)
+			continue;
 		if (membership->members[i].version_max < version)
 			version = membership->members[i].version_max;
 		membership->capabilities &= membership->members[i].capabilities;
@@ -181,8 +183,7 @@ static void found(struct membership *membership)
 
 /*
  * A node without a daemon can give quorum first to one partition and then to the other, and the first need not notice that
- * it has lost it. Then both are live when they meet, with one lineage and different states. Older daemons do not notice
- * that.
+ * it has lost it. Then both are live when they meet, with one lineage and different states.
  */
 static bool have_both_gone_on(const struct membership *membership)
 {
@@ -205,14 +206,46 @@ static void withdraw_answer_if_unsure(struct membership *membership)
 	exchange_call(membership);
 }
 
+/* A daemon that is too old decides by the same rules as this one, and version 1.0 sends a snapshot to any daemon. */
+static bool may_too_old_get_state(struct membership *membership, bool founds)
+{
+	for (size_t i = 0; i < membership->member_count; i++) {
+		const struct member *member = &membership->members[i];
+		bool gets_state =
+			founds ? member == find_authority(membership) : member->state == HELLO_LIVE;
+		bool is_1_0 = !(member->capabilities & wire_capability(OP_FENCING_SETTING));
+
+		if (member->is_too_old ? gets_state : is_1_0)
+			return true;
+	}
+	return false;
+}
+
+static void judge_too_old(struct membership *membership, bool founds)
+{
+	const struct nodelist refused = membership_list_refused(membership);
+
+	membership->must_leave = refused.count > 0 && may_too_old_get_state(membership, founds);
+	for (uint32_t i = 0; i < refused.count; i++)
+		membership->ports.found_too_old(membership->ports.context, refused.nodes[i],
+						membership->must_leave);
+}
+
 static void decide(struct membership *membership)
 {
 	const struct member *self = membership_find(membership, membership->node);
+	bool founds = !exchange_lowest_live(membership) || live_ones_differ(membership);
 
+	judge_too_old(membership, founds);
+	if (membership->must_leave) {
+		transfer_in_reset(membership->incoming);
+		membership_step_down(membership);
+		return;
+	}
 	membership->is_exchanging = false;
 	membership->decided_id = membership->exchange_id;
 	exchange_agree(membership);
-	if (!exchange_lowest_live(membership) || live_ones_differ(membership))
+	if (founds)
 		found(membership);
 	else if (self->state != HELLO_LIVE)
 		settle_own_state(membership);
@@ -291,6 +324,8 @@ void membership_hello(struct membership *membership, uint32_t node, const struct
 	member->version_min = hello->version_min;
 	member->version_max = hello->version_max;
 	member->capabilities = hello->capabilities;
+	member->is_too_old = WIRE_REQUIRED_CAPABILITIES & ~hello->capabilities;
+	membership_update_accepted(membership);
 	if (hello->state == HELLO_LIVE && membership_is_live(membership) && !member->merged &&
 	    hello->era > membership->era)
 		membership->era = hello->era;

@@ -114,6 +114,40 @@ static void port_change_device(void *context, const char *uuid, struct device_ch
 	port_device(context, uuid);
 }
 
+/* The helper never answers these. */
+
+static void port_look(void *context, const char *uuid, uint32_t configured_id,
+		      const struct legs_layout *layout, struct legs_orders orders)
+{
+	(void)configured_id, (void)layout, (void)orders;
+	port_device(context, uuid);
+}
+
+static void port_change_legs(void *context, const char *uuid, uint32_t configured_id,
+			     const struct legs_layout *layout)
+{
+	(void)configured_id, (void)layout;
+	port_device(context, uuid);
+}
+
+static void port_identify(void *context, const char *uuid, uint32_t devices_id)
+{
+	(void)devices_id;
+	port_device(context, uuid);
+}
+
+static void port_prepare(void *context, const char *uuid, uint64_t serial,
+			 const struct proposal *proposal)
+{
+	(void)context, (void)uuid, (void)serial, (void)proposal;
+}
+
+static void port_repair(void *context, const char *uuid, const struct repair_task *task)
+{
+	(void)task;
+	port_device(context, uuid);
+}
+
 static void port_report(void *context, enum report_level level, const char *text)
 {
 	(void)context;
@@ -150,6 +184,13 @@ struct box *box_new(uint32_t node)
 		.wake_device = port_device,
 		.report = port_report,
 		.save = port_save,
+		.look_at_legs = port_look,
+		.change_legs = port_change_legs,
+		.use_legs = port_change_legs,
+		.identify_disks = port_identify,
+		.advance_labels = port_device,
+		.prepare = port_prepare,
+		.repair_region = port_repair,
 	};
 
 	engine_settings_init(&settings);
@@ -185,8 +226,11 @@ void box_free(struct box *box)
 
 static void peers_answer(struct box *box, const struct box_item *item)
 {
-	struct wire_hello hello = {
-		.version_min = 1, .version_max = 1, .state = HELLO_LIVE, .position = 1000};
+	struct wire_hello hello = {.version_min = 1,
+				   .version_max = 1,
+				   .state = HELLO_LIVE,
+				   .position = 1000,
+				   .capabilities = WIRE_CAPABILITIES};
 	struct bytes_reader reader;
 	enum wire_kind kind;
 

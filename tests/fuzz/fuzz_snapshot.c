@@ -56,7 +56,8 @@ static void exchange(struct box *box)
 				   .version_max = 1,
 				   .state = HELLO_LIVE,
 				   .join_id = 1,
-				   .exchange = 9};
+				   .exchange = 9,
+				   .capabilities = WIRE_CAPABILITIES};
 	struct bytes_buffer message = {0};
 
 	wire_begin(&message, WIRE_EXCHANGE, WIRE_VERSION_MIN);

@@ -132,6 +132,10 @@ void harness_save(void *context, const struct saved *saved)
 		node->has_labelled_table = saved->count;
 	} else if (saved->kind == SAVED_ERROR) {
 		node->had_error = saved->count;
+	} else if (saved->kind == SAVED_WITNESS) {
+		assert_true(saved->size <= sizeof(node->witness));
+		memcpy(node->witness, saved->bytes, saved->size);
+		node->witness_size = saved->size;
 	} else if (saved->kind == SAVED_INTERRUPTED) {
 		assert_string_equal(node->interrupted, saved->uuid);
 		node->interrupted[0] = '\0';
@@ -231,6 +235,34 @@ void harness_add_silent_legs(struct engine_ports *ports)
 	ports->change_legs = ports->use_legs = port_change;
 }
 
+static void port_identify(void *context, const char *uuid, uint32_t devices_id)
+{
+	struct harness_node *node = context;
+
+	(void)devices_id;
+	assert_true(node->unidentified_count < ARRAY_SIZE(node->unidentified));
+	ulog_uuid_copy(node->unidentified[node->unidentified_count++], uuid);
+}
+
+static void port_advance(void *context, const char *uuid)
+{
+	(void)context, (void)uuid;
+}
+
+static void port_prepare(void *context, const char *uuid, uint64_t serial,
+			 const struct proposal *proposal)
+{
+	(void)context, (void)uuid, (void)serial, (void)proposal;
+}
+
+static void port_repair(void *context, const char *uuid, const struct repair_task *task)
+{
+	struct harness_node *node = context;
+
+	(void)task;
+	ulog_uuid_copy(node->unrepaired, uuid);
+}
+
 static void port_flush_legs(void *context, const char *uuid, uint64_t serial)
 {
 	struct harness_node *node = context;
@@ -305,14 +337,24 @@ void harness_start(struct harness *harness, uint32_t node)
 		.watched = port_watched,
 		.save = harness_save,
 		.guard_reconnect = port_guard_reconnect,
+		.identify_disks = port_identify,
+		.advance_labels = port_advance,
+		.prepare = port_prepare,
+		.repair_region = port_repair,
 	};
 	bool was_up = it->up;
 
 	assert_null(it->engine);
 	if (harness->add_ports)
 		harness->add_ports(&ports);
+	if (!ports.look_at_legs) {
+		harness_add_silent_legs(&ports);
+		settings.leaves_legs_alone = true;
+	}
 	it->up = true;
 	it->is_changing = false;
+	it->unidentified_count = 0;
+	it->unrepaired[0] = '\0';
 	settings.node = node;
 	settings.join_seed = 1000 * node + ++it->starts;
 	it->engine = engine_new(&settings, &ports, harness->now_ms);
@@ -334,6 +376,9 @@ void harness_start(struct harness *harness, uint32_t node)
 		harness_recall(it->engine, saved_flag(SAVED_LABELLED_TABLE, it->live_uuid, true));
 	if (it->had_error)
 		harness_recall(it->engine, saved_flag(SAVED_ERROR, it->live_uuid, true));
+	if (it->witness_size)
+		harness_recall_bytes(it->engine, SAVED_WITNESS, NULL, it->witness,
+				     it->witness_size);
 	if (harness->recall)
 		harness->recall(it);
 	it->reconnecting[0] = '\0';

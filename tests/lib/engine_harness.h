@@ -59,6 +59,9 @@ struct harness_node {
 	uint64_t watch_call;
 	bool watch_quiet;
 	char last_report[512];
+	/* Unless a test has its own ports, harness_run() answers these for the helper: it can neither tell nor repair anything. */
+	char unidentified[4][ULOG_UUID_SIZE], unrepaired[ULOG_UUID_SIZE];
+	size_t unidentified_count;
 	/* What the daemons keep for their successors on this machine. */
 	struct harness_memory {
 		char uuid[ULOG_UUID_SIZE];
@@ -77,6 +80,8 @@ struct harness_node {
 	/* Of the last log whose kernel reconnected; "": none. A test decides whether its guard dies with the daemon. */
 	char reconnecting[ULOG_UUID_SIZE], interrupted[ULOG_UUID_SIZE];
 	bool cannot_guard;
+	uint8_t witness[64]; /* also survives a reboot */
+	size_t witness_size;
 	struct harness_request *requests;
 	size_t request_count, request_capacity;
 	uint32_t last_seq;
@@ -100,7 +105,7 @@ struct wire_op;
 struct harness_job;
 
 struct harness {
-	/* NULL, or what else the ports of a daemon that starts do; their context is the node. */
+	/* NULL, or what else the ports of a daemon that starts do; their context is the node. Without look_at_legs, it leaves legs alone. */
 	void (*add_ports)(struct engine_ports *ports);
 	/* NULL, or what else a daemon that starts recalls. */
 	void (*recall)(struct harness_node *node);
@@ -162,6 +167,7 @@ void harness_run(struct harness *harness);
 void harness_advance(struct harness *harness, uint64_t ms);
 bool harness_step_bus(struct harness *harness);
 bool harness_step_disk(struct harness *harness);
+bool harness_step_helpers(struct harness *harness);
 void harness_count_from_here(struct harness *harness);
 /* All joined engines at one position say the same. */
 void harness_assert_equal_digests(struct harness *harness);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The bus, the clock, and running both. */
+#include <errno.h>
 #include <string.h>
 
 #include "cluster/state/wire/wire.h"
@@ -117,6 +118,32 @@ bool harness_step_bus(struct harness *harness)
 	return true;
 }
 
+static bool step_helper(struct harness_node *node)
+{
+	char uuid[ULOG_UUID_SIZE];
+
+	if (node->engine && node->unidentified_count) {
+		ulog_uuid_copy(uuid, node->unidentified[--node->unidentified_count]);
+		engine_disks_identified(node->engine, node->harness->now_ms, uuid, -EIO, NULL);
+		return true;
+	}
+	if (!node->engine || !*node->unrepaired)
+		return false;
+	ulog_uuid_copy(uuid, node->unrepaired);
+	node->unrepaired[0] = '\0';
+	engine_region_repaired(node->engine, node->harness->now_ms, uuid,
+			       &(struct repair_result){0});
+	return true;
+}
+
+bool harness_step_helpers(struct harness *harness)
+{
+	for (size_t i = 0; i < harness->node_count; i++)
+		if (step_helper(&harness->nodes[i]))
+			return true;
+	return false;
+}
+
 #define RUN_STEPS_MAX 200000
 
 void harness_run(struct harness *harness)
@@ -126,6 +153,7 @@ void harness_run(struct harness *harness)
 	for (int steps = 0; moved; steps++) {
 		moved = !harness->hold_bus && harness_step_bus(harness);
 		moved = (!harness->hold_disk && harness_step_disk(harness)) || moved;
+		moved = harness_step_helpers(harness) || moved;
 		assert_true(steps < RUN_STEPS_MAX);
 	}
 }

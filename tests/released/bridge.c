@@ -442,7 +442,6 @@ FORWARD(void, engine_note_replaced_legs, (const char *uuid, uint32_t devices_id,
 TRANSLATE(void, engine_region_repaired,
 	  (uint64_t now_ms, const char *uuid, const struct repair_result *result),
 	  (now_ms, uuid, result), (now_ms, uuid, OLD(repair_result, result)))
-QUERY(bool, engine_should_spread_log, (const char *uuid), (uuid))
 
 /* --- what can be seen --- */
 

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/engine/legs/legs.h"
 #include "cluster/state/label/label_generations.h"
 #include "cluster/state/label/label_verdict.h"
 #include "cluster/state/log/regionlog.h"
@@ -267,7 +268,7 @@ static void the_records_of_legs_are_read(void **state)
 	assert_first_leg_is_out(&reader);
 	assert_true(engine_recall(engine, &(struct saved){SAVED_LEGS, UUID, .bytes = record.data,
 							  .size = record.size}));
-	assert_int_equal(engine_first_leg(engine, UUID, 5), 1);
+	assert_int_equal(legs_first(engine, UUID, 5), 1);
 	harness_free(harness);
 	bytes_free(&record);
 
@@ -493,7 +494,7 @@ static void assert_is_newest_record(const struct label_record *record)
 {
 	assert_string_equal(record->cluster, "lab");
 	assert_string_equal(record->members[0].id, STALE_ID);
-	assert_true(label_is_log_of(record->members[LEGS_LOG_PLACE].id, COMPLETE_ID));
+	assert_string_equal(record->members[LEGS_LOG_PLACE].id, COMPLETE_ID LABEL_LOG_SUFFIX);
 	assert_true(label_has_option(record, "size=reserve"));
 	assert_int_equal(record->region_size_sectors, 1024);
 	assert_int_equal(record->shape.size_sectors, 27 * 1024);

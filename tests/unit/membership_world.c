@@ -99,7 +99,7 @@ static void port_apply_ops(void *context, uint32_t from, const void *bytes, size
 	struct world_node *node = context;
 
 	/* A daemon drops what it cannot read. */
-	size = wire_common_ops_bytes(bytes, size, node->capabilities);
+	size = wire_common_ops_bytes(bytes, size, ~node->lacks);
 	if (size == 0)
 		return;
 	node->position++;
@@ -126,6 +126,14 @@ static void port_outdated(void *context)
 }
 
 /* --- nodes --- */
+
+static void port_found_too_old(void *context, uint32_t old_node, bool must_leave)
+{
+	struct world_node *node = context;
+
+	node->too_old = old_node;
+	node->must_leave = must_leave;
+}
 
 void world_init(struct world *world)
 {
@@ -186,6 +194,7 @@ static void start(struct world_node *node)
 		.apply_view = port_apply_view,
 		.live = port_live,
 		.outdated = port_outdated,
+		.found_too_old = port_found_too_old,
 	};
 
 	assert_null(node->membership);
@@ -348,7 +357,10 @@ static void deliver(struct world_node *to, uint32_t from, const struct bytes_buf
 	assert_int_equal(wire_open(&reader, &kind), 0);
 	if (kind == WIRE_HELLO) {
 		assert_int_equal(wire_hello_decode(&reader, &hello), 0);
-		hello.capabilities = world_node(to->world, from)->capabilities;
+		/* A daemon that is too old finds no fault with anybody. */
+		hello.capabilities = WIRE_CAPABILITIES & ~world_node(to->world, from)->lacks;
+		if (to->lacks & WIRE_REQUIRED_CAPABILITIES)
+			hello.capabilities |= WIRE_REQUIRED_CAPABILITIES;
 		membership_hello(to->membership, from, &hello);
 	} else if (kind == WIRE_EXCHANGE) {
 		assert_int_equal(wire_exchange_decode(&reader, &exchange), 0);

@@ -24,7 +24,7 @@ struct world_node {
 	bool in_group;
 	unsigned int side;
 	unsigned int starts;
-	uint32_t capabilities; /* that its daemon says it has */
+	uint32_t lacks; /* the capabilities that its daemon does not have */
 	/* its state */
 	uint64_t position, history, lineage;
 	bool unproven;        /* a test sets it: nobody has confirmed what this node founded */
@@ -32,6 +32,8 @@ struct world_node {
 	bool refuses_load;    /* as if the next snapshot were damaged */
 	/* what it was told */
 	unsigned int empties, foundings, lives, outdateds, loads;
+	uint32_t too_old;
+	bool must_leave;
 	struct world_message *first, **last;
 };
 

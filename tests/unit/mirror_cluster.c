@@ -98,7 +98,7 @@ static void add_ports(struct engine_ports *ports)
 	ports->prefer_leg = port_prefer;
 	ports->save = port_save;
 	ports->identify_disks = port_identify;
-	ports->prepare = machine_of(ports->context)->is_older ? NULL : port_prepare;
+	ports->prepare = port_prepare;
 }
 
 static struct disk_list disks_of(const struct machine *machine)

@@ -32,7 +32,7 @@ struct machine {
 	unsigned int preparations;
 	/* How it answers a proposal. */
 	const char *objects;
-	bool is_slow, is_older;
+	bool is_slow;
 };
 extern struct machine machines[NODES + 1];
 

@@ -15,25 +15,23 @@
 static const struct example {
 	/* Of each disk: Complete, being Resynced, Out of use, or complete and Without a label. Spares follow a blank. */
 	const char *disks;
-	int log;      /* the only leg that has it, from 1; 0: all have */
 	int old, new; /* the leg `new` replaces the leg `old`; 0: none does */
-	const char *result; /* the present number of each disk that stays, and whether the log goes to all legs */
+	const char *result; /* the present number of each disk that stays */
 } examples[] = {
-	{"CC", 1, 0, 0, ""},
+	{"CC", 0, 0, ""},
 
-	{"CCR", 1, 2, 3, ""},
-	{"CCC", 1, 2, 3, "13"},
-	{"CCC", 0, 1, 3, "23"},
-	{"CCC", 1, 1, 3, "23 log"},
-	{"WCC", 2, 2, 3, "13 log"},
-	{"COC", 1, 2, 3, "13"},
-	{"CCC O", 1, 2, 3, "13 4"},
-	{"COC C", 1, 2, 3, "143"},
-	{"CCO", 1, 2, 3, ""},
-	{"OCC", 2, 2, 3, "kept 2"},
-	{"RCC", 2, 2, 3, "kept 2"},
+	{"CCR", 2, 3, ""},
+	{"CCC", 2, 3, "13"},
+	{"CCC", 1, 3, "23"},
+	{"WCC", 2, 3, "13"},
+	{"COC", 2, 3, "13"},
+	{"CCC O", 2, 3, "13 4"},
+	{"COC C", 2, 3, "143"},
+	{"CCO", 2, 3, ""},
+	{"OCC", 2, 3, "kept 2"},
+	{"RCC", 2, 3, "kept 2"},
 	/* The old leg has left, and a spare has got its place. */
-	{"CC C", 1, 3, 2, ""},
+	{"CC C", 3, 2, ""},
 };
 /* clang-format on */
 
@@ -62,11 +60,6 @@ static struct label_record make_record(const struct example *example)
 	for (uint8_t place = 0; place < record.shape.count; place++)
 		if (disks[place] == 'R')
 			layout->places[layout->count++] = place;
-	if (!example->log)
-		label_make_stand_in("uuid", record.members[LEGS_LOG_PLACE].id);
-	else
-		text_append(record.members[LEGS_LOG_PLACE].id, DISK_ID_SIZE,
-			    LABEL_ID_PREFIX "%032d" LABEL_LOG_SUFFIX, example->log);
 	return record;
 }
 
@@ -77,16 +70,14 @@ static void describe(const struct auto_repair *repair, char *text, size_t size)
 
 	if (repair->kept)
 		text_append(text, size, "kept %d", __builtin_ctz(repair->kept) + 1);
-	if (!repair->kind)
+	if (!repair->is_due)
 		return;
 	assert_true(redefinition_is_valid(redefinition));
 	assert_int_equal(shape->devices_id, NUMBER + 2);
-	assert_int_equal(redefinition_new_places(redefinition) & ~LEGS_LOG_BIT, 0);
+	assert_int_equal(redefinition_new_places(redefinition), 0);
 	for (uint8_t place = 0; place < shape->count; place++)
 		text_append(text, size, "%s%d", place == shape->count - shape->spares ? " " : "",
 			    redefinition->sources[place] + 1);
-	if (redefinition_new_places(redefinition))
-		text_append(text, size, " log");
 }
 
 static void each_example_gets_its_change(void **state)
@@ -104,32 +95,14 @@ static void each_example_gets_its_change(void **state)
 		repair = auto_repair_of_legs(&record, replaced);
 		describe(&repair, text, sizeof(text));
 		if (strcmp(text, example->result) != 0)
-			fail_msg("%s, log %d: '%s' instead of '%s'", example->disks, example->log,
-				 text, example->result);
+			fail_msg("%s: '%s' instead of '%s'", example->disks, text, example->result);
 	}
-}
-
-static void only_a_log_on_one_leg_is_spread(void **state)
-{
-	struct label_record record = make_record(&(struct example){.disks = "OC C", .log = 1});
-	struct auto_repair repair = auto_repair_of_log(&record);
-	char *log = record.members[LEGS_LOG_PLACE].id;
-	char text[32] = "";
-
-	(void)state;
-	describe(&repair, text, sizeof(text));
-	assert_string_equal(text, "12 3 log");
-	label_make_stand_in("uuid", log);
-	assert_int_equal(auto_repair_of_log(&record).kind, AUTO_REPAIR_NONE);
-	(void)snprintf(log, DISK_ID_SIZE, "naa.5");
-	assert_int_equal(auto_repair_of_log(&record).kind, AUTO_REPAIR_NONE);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_example_gets_its_change),
-		cmocka_unit_test(only_a_log_on_one_leg_is_spread),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -44,6 +44,10 @@ static void a_check_is_one_line_with_its_state(void **state)
 		 "CLOGD CRITICAL - stuck: no leg works here: writes wait | logs=1"},
 		{"{\"node\":{\"members\":[3]},\"logs\":[]}", CHECK_CRITICAL,
 		 "CLOGD CRITICAL - no quorum: only node 3 seen | "},
+		{"{\"node\":{\"quorate\":true,\"joined\":true,\"too_old\":[2]},\"logs\":[]}",
+		 CHECK_WARNING,
+		 "CLOGD WARNING - clogd on node 2 is older than 1.0, and is refused: stop clogd "
+		 "there, and upgrade it"},
 		{SAMPLE_HALF, CHECK_CRITICAL,
 		 "CLOGD CRITICAL - node 2 may be quorate too, writes wait for fencing; if it "
 		 "failed, power the node off and run 'clogctl fenced 2'; frozen: "},

@@ -1254,22 +1254,6 @@ static void a_former_user_keeps_it_from_shrinking(void **state)
 	assert_int_equal(machines[1].set.shape.size_sectors, 131072);
 }
 
-/* The recorded size cannot follow then. */
-static void beside_an_older_daemon_equal_tables_have_equal_sizes(void **state)
-{
-	struct harness *harness = *state;
-
-	start_on(harness, NODES - 1);
-	harness_leave(harness, NODES);
-	harness->add_ports = harness_add_silent_legs;
-	harness_start(harness, NODES);
-	wait_ms(harness, 1000);
-	harness_activate(harness, NODES, LUID, TABLE);
-	reload_unnoticed(harness, NODES, 65536);
-	assert_int_equal(machines[1].set.shape.size_sectors, 131072);
-	assert_false(harness_log(harness, 1).sizes_differ);
-}
-
 /* Otherwise its legs would count as complete as soon as a node with a shorter table has resynced its part. */
 static void a_mirror_is_as_large_as_the_longest_table_in_use(void **state)
 {
@@ -1683,7 +1667,6 @@ int main(void)
 		TEST(a_mirror_has_shrunk_when_all_nodes_use_shorter_tables),
 		TEST(a_node_without_the_mirror_does_not_keep_it_from_shrinking),
 		TEST(a_former_user_keeps_it_from_shrinking),
-		TEST(beside_an_older_daemon_equal_tables_have_equal_sizes),
 		TEST(a_new_daemon_leaves_a_table_with_wrong_disks_suspended),
 		TEST(a_node_that_has_lost_all_disks_does_not_adopt_a_stranger),
 		TEST(labels_that_prove_the_legs_need_no_witnesses),

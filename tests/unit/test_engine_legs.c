@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_status.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/stack/reconciler.h"
@@ -232,6 +233,9 @@ static void use_table(struct machine *machine, uint32_t node)
 
 	harness_run(lab.harness);
 	answer_searches(node);
+	/* The request starts over once its disks are identified. */
+	if (!harness_is_answered(lab.harness, node, resume))
+		answer_searches(node);
 	assert_int_equal(harness_answer(lab.harness, node, resume)->error, 0);
 	drop_former_table(machine, node);
 }
@@ -823,8 +827,7 @@ static void a_table_is_loaded_only_with_a_complete_leg_first(void **state)
 	fail_leg(0, 1);
 	(void)constructor(CONFIGURED, false, text);
 	assert_int_equal(construct(2, 1001, text), -EBUSY);
-	assert_int_equal(engine_first_leg(harness_node(lab.harness, 2)->engine, HARNESS_UUID,
-					  CONFIGURED),
+	assert_int_equal(legs_first(harness_node(lab.harness, 2)->engine, HARNESS_UUID, CONFIGURED),
 			 1);
 	strcat(text, " first:2");
 	assert_int_equal(construct(2, 1002, text), 0);
@@ -953,13 +956,16 @@ static void kill_all_daemons(void)
 }
 
 /* The kernels of suspended devices say nothing to it: it looks for what an earlier one has left. */
-static void start_among_suspended(uint32_t node)
+static void start_among_suspended(uint32_t nodes)
 {
-	start_daemon(node);
+	for (uint32_t node = 1; node <= nodes; node++)
+		start_daemon(node);
 	settle();
-	engine_leg_failed(harness_node(lab.harness, node)->engine, lab.harness->now_ms,
-			  HARNESS_UUID);
-	settle();
+	for (uint32_t node = 1; node <= nodes; node++) {
+		engine_leg_failed(harness_node(lab.harness, node)->engine, lab.harness->now_ms,
+				  HARNESS_UUID);
+		settle();
+	}
 }
 
 static void new_daemons_end_the_change_that_others_began(void **state)
@@ -973,8 +979,7 @@ static void new_daemons_end_the_change_that_others_began(void **state)
 		for (uint32_t node = 1; node <= NODES; node++)
 			assert_true(lab.machines[node].suspended);
 		kill_all_daemons();
-		for (uint32_t node = 1; node <= NODES; node++)
-			start_among_suspended(node);
+		start_among_suspended(NODES);
 		wait_ms(5000);
 		assert_all_have(1, 0, false);
 		finish();
@@ -1056,7 +1061,6 @@ static void a_kernel_that_no_daemon_has_heard_is_waited_for(void **state)
 	wait_ms(2000);
 	assert_true(lab.machines[1].suspended && lab.machines[2].suspended);
 	kill_all_daemons();
-	start_among_suspended(1);
 	start_among_suspended(2);
 	wait_ms(5000);
 	assert_true(lab.machines[1].suspended && lab.machines[2].suspended);
@@ -2221,8 +2225,8 @@ static void the_log_device_tells_new_daemons_which_legs_are_in_use(void **state)
 	(void)constructor(CONFIGURED, false, text);
 	assert_int_equal(construct(2, 1001, text), -EBUSY);
 	for (uint32_t node = 1; node <= NODES; node++)
-		assert_int_equal(engine_first_leg(harness_node(lab.harness, node)->engine,
-						  HARNESS_UUID, CONFIGURED),
+		assert_int_equal(legs_first(harness_node(lab.harness, node)->engine, HARNESS_UUID,
+					    CONFIGURED),
 				 1);
 	strcat(text, " first:2");
 	assert_int_equal(construct(2, 1002, text), 0);

@@ -204,51 +204,6 @@ static void the_same_if_the_server_does_not_use_the_mirror(void **state)
 	cluster_end(harness);
 }
 
-/* Node 2 reads OP_DISKS, but nothing after OP_HANGS. No node uses the mirror yet. */
-static struct harness *start_beside_older_daemon(void)
-{
-	struct harness *harness = cluster_start(0, false);
-
-	harness_node(harness, 2)->lacks = ~(2 * wire_capability(OP_HANGS) - 1);
-	harness_kill(harness, 2);
-	harness_run(harness);
-	harness_start(harness, 2);
-	cluster_wait_ms(harness, 2000);
-	return harness;
-}
-
-/* The older daemon would never declare the legs complete, because it is not the server. */
-static void but_the_server_decides_beside_an_older_daemon(void **state)
-{
-	struct harness *harness;
-
-	(void)state;
-	machines[2].has_cache = true;
-	harness = start_beside_older_daemon();
-	cluster_start_mirror(harness, 2);
-	cluster_start_mirror(harness, 3);
-	cluster_wait_ms(harness, 5000);
-	assert_int_equal(machines[3].entry.layout.complete, 2);
-	cluster_end(harness);
-}
-
-static void a_node_ends_a_distrust_that_an_older_server_does_not_know(void **state)
-{
-	struct harness *harness = start_beside_older_daemon();
-
-	(void)state;
-	cluster_start_mirror(harness, 1);
-	cluster_wait_ms(harness, 2000);
-	legs_distrust_saved(harness_node(harness, 3)->engine);
-	cluster_wait_ms(harness, 5000);
-	assert_true(machines[3].entry.only_first_leg_valid);
-	cluster_start_mirror(harness, 3);
-	cluster_wait_ms(harness, 5000);
-	assert_false(harness_log(harness, 3).resync_finishing);
-	cluster_assert_legs(5, "01");
-	cluster_end(harness);
-}
-
 static void a_leg_that_was_too_small_lacks_everything(void **state)
 {
 	struct harness *harness = start_and_miss_two_regions(true);
@@ -286,8 +241,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_leg_is_complete_only_after_a_flush),
 		cmocka_unit_test(the_same_if_the_server_does_not_use_the_mirror),
-		cmocka_unit_test(but_the_server_decides_beside_an_older_daemon),
-		cmocka_unit_test(a_node_ends_a_distrust_that_an_older_server_does_not_know),
 		cmocka_unit_test(missed_regions_survive_power_failures),
 		cmocka_unit_test(a_log_device_that_refuses_writes_is_not_tried_again_at_once),
 		cmocka_unit_test(without_labels_everything_is_copied),

@@ -44,7 +44,8 @@ static void assert_states(struct harness *harness, uint32_t nodes)
 static void run_until_sent(struct harness *harness, uint32_t node, unsigned int messages)
 {
 	while (harness_node(harness, node)->messages < messages)
-		assert_true(harness_step_disk(harness) || harness_step_bus(harness));
+		assert_true(harness_step_helpers(harness) || harness_step_disk(harness) ||
+			    harness_step_bus(harness));
 }
 
 static void each_piece_waits_for_the_one_before(void **state)

@@ -497,17 +497,6 @@ static void those_who_lose_a_node_outrank_what_it_may_have_accepted(void **state
 	cluster_end(harness);
 }
 
-static void an_older_daemon_is_named(void **state)
-{
-	struct harness *harness;
-
-	(void)state;
-	machines[2].is_older = true;
-	harness = cluster_start(NODES, false);
-	assert_refused(propose(harness, redefinition(6, "0n")), 2, "older clogd");
-	cluster_end(harness);
-}
-
 static void a_task_runs_on_all_members_and_ends_with_the_last(void **state)
 {
 	struct harness *harness = cluster_start(0, false);
@@ -553,7 +542,6 @@ int main(void)
 		cmocka_unit_test(a_leg_that_fails_during_the_vote_cancels_it),
 		cmocka_unit_test(a_node_that_starts_the_mirror_during_the_vote_cancels_it),
 		cmocka_unit_test(those_who_lose_a_node_outrank_what_it_may_have_accepted),
-		cmocka_unit_test(an_older_daemon_is_named),
 		cmocka_unit_test(a_task_runs_on_all_members_and_ends_with_the_last),
 	};
 

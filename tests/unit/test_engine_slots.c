@@ -456,60 +456,6 @@ static void a_slot_that_cannot_be_read_costs_a_full_resync(void **state)
 	harness_end(harness);
 }
 
-/* Like an older daemon that rejects the snapshot: it never says that it is present. */
-static int send_as_older(void *context, const void *bytes, size_t size)
-{
-	const struct harness_node *node = context;
-	struct bytes_reader reader;
-	enum wire_kind kind;
-
-	bytes_reader_init(&reader, bytes, size);
-	assert_int_equal(wire_open(&reader, &kind), 0);
-	if (kind != WIRE_OPS)
-		harness_bus_send(node->harness, node->id, bytes, size);
-	return 0;
-}
-
-static void add_older_ports(struct engine_ports *ports)
-{
-	ports->send = send_as_older;
-}
-
-static void tell_ring(struct harness *harness, enum quorum quorum, uint64_t ring, size_t count)
-{
-	static const uint32_t nodes[] = {1, 2, 3};
-
-	engine_quorum(harness_node(harness, 1)->engine, harness->now_ms, quorum, ring, nodes,
-		      count);
-	harness_advance(harness, 2000);
-}
-
-/* Node 1 stays frozen until it has heard a majority, and so needs the older daemon to get the state. */
-static void a_frozen_daemon_gives_up_a_slot_for_an_older_one(void **state)
-{
-	struct engine_settings settings = settings_of_test();
-	struct harness *harness;
-
-	(void)state;
-	settings.fencing = true;
-	harness = start_with(&settings, 512, 1 << 20);
-	write_late(harness, 3);
-	harness_node_down(harness, 3);
-	harness_run(harness);
-	tell_ring(harness, QUORUM_YES, 5, 2);
-	harness_kill(harness, 2);
-	tell_ring(harness, QUORUM_NO, 7, 1);
-	harness->add_ports = add_older_ports;
-	harness_node(harness, 2)->lacks = WIRE_CAPABILITIES;
-	harness_start(harness, 2);
-	harness_run(harness);
-	tell_ring(harness, QUORUM_YES, 9, 2);
-	assert_string_equal(harness_log(harness, 1).state, "frozen");
-	assert_non_null(strstr(harness_node(harness, 1)->reports, "an older clogd has joined"));
-	assert_int_equal(harness_log(harness, 1).in_sync, 0);
-	harness_free(harness);
-}
-
 static void a_node_that_is_cut_off_stops_answering_from_its_slot(void **state)
 {
 	struct harness *harness = start();
@@ -612,7 +558,6 @@ int main(void)
 		cmocka_unit_test(a_daemon_that_fetches_the_state_twice_ends_no_mark_of_its_slot),
 		cmocka_unit_test(a_daemon_that_stops_leaves_nothing_in_its_slot),
 		cmocka_unit_test(a_slot_that_cannot_be_read_costs_a_full_resync),
-		cmocka_unit_test(a_frozen_daemon_gives_up_a_slot_for_an_older_one),
 		cmocka_unit_test(a_node_that_is_cut_off_stops_answering_from_its_slot),
 		cmocka_unit_test(after_a_total_outage_the_first_node_reads_the_slots),
 		cmocka_unit_test(a_bitmap_that_grows_into_the_slots_waits_for_their_end),

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/state/label/label_verdict.h"
+#include "cluster/state/label/label_convert.h"
 #include "common/disklog.h"
 
 #define A      0x1
@@ -211,14 +211,15 @@ static void a_leg_whose_log_is_gone_yields_to_another(void **state)
 
 	(void)state;
 	read_disks(A | B);
-	label_add_log(log, &labels[1]);
-	assert_int_equal(label_find_erased_log(&newest, &group), 0);
+	label_make_stand_in(newest.uuid, newest.members[LEGS_LOG_PLACE].id);
 	label_add_log(log, &labels[0]);
+	assert_int_equal(label_find_erased_log(&newest, &group), 0);
+	newest.entry.previous_id = newest.entry.layout.devices_id;
 	assert_int_equal(label_find_erased_log(&newest, &group), A);
 	newest.entry.log_is_old = true;
 	assert_int_equal(label_find_erased_log(&newest, &group), 0);
-	read_disks(A);
-	label_add_log(log, &labels[0]);
+	newest.entry.log_is_old = false;
+	label_add_log(log, &labels[1]);
 	assert_int_equal(label_find_erased_log(&newest, &group), 0);
 
 	log[100] = 1;
@@ -227,25 +228,68 @@ static void a_leg_whose_log_is_gone_yields_to_another(void **state)
 	disklog_header_encode(
 		&(struct disklog_header){.magic = DISKLOG_MAGIC, .version = DISKLOG_VERSION}, log);
 	read_disks(A | B);
+	label_make_stand_in(newest.uuid, newest.members[LEGS_LOG_PLACE].id);
+	newest.entry.previous_id = newest.entry.layout.devices_id;
 	label_add_log(log, &labels[0]);
 	assert_int_equal(label_judge(&newest, &labels[0]), LABEL_COMPLETE);
 	assert_int_equal(label_find_erased_log(&newest, &group), 0);
 }
 
-static void any_leg_can_lose_a_log_that_is_on_all(void **state)
+/* As version 0.2.0 has left the mirror. Only the first leg has a log. */
+static void read_with_log_on_first_leg(uint16_t present)
 {
-	const uint8_t log[LABEL_BLOCK_BYTES] = {0};
-	char *id = newest.members[LEGS_LOG_PLACE].id;
+	read_disks(present);
+	newest.entry.previous_id = newest.entry.layout.devices_id;
+	labels[1].has_blank_log = labels[2].has_blank_log = true;
+	assert_true(label_is_log_of_one_leg(newest.members[LEGS_LOG_PLACE].id));
+}
+
+static void a_log_on_one_leg_is_converted_like_a_change_that_is_not_used_yet(void **state)
+{
+	struct label_record before;
 
 	(void)state;
-	read_disks(A | B);
-	assert_false(label_is_stand_in(id));
-	label_make_stand_in("uuid", id);
-	assert_true(label_is_id(id) && label_is_stand_in(id));
-	label_add_log(log, &labels[1]);
-	assert_int_equal(label_find_erased_log(&newest, &group), B);
-	label_add_log(log, &labels[0]);
+	assert_true(change_legs(A | B, C));
+	read_with_log_on_first_leg(A | B | C);
+	before = newest;
+	label_convert(&newest, &group);
+	assert_true(label_is_stand_in(newest.members[LEGS_LOG_PLACE].id));
+	assert_true(label_record_is_newer(&newest, &before));
+	assert_int_equal(newest.former_ids[0], NUMBER);
+	assert_int_equal(newest.entry.configured_id, newest.shape.devices_id);
+	assert_int_not_equal(newest.entry.layout.devices_id, before.entry.layout.devices_id);
+	assert_int_equal(newest.entry.previous_id, before.entry.layout.devices_id);
+	assert_false(legs_log_lacks_marks(&newest.entry));
+	assert_true(label_is_proof(&newest, &group));
 	assert_int_equal(label_find_erased_log(&newest, &group), 0);
+	assert_true(write_record(&newest, A | B | C));
+	assert_int_equal(places(A | B | C, LABEL_COMPLETE), A | B);
+}
+
+static void a_converted_log_that_may_lack_a_resync_is_not_trusted(void **state)
+{
+	(void)state;
+	for (int doubt = 0; doubt < 3; doubt++) {
+		read_with_log_on_first_leg(A | B | C);
+		newest.entry.previous_id += doubt == 0;
+		newest.entry.returning = doubt == 1;
+		newest.entry.only_first_leg_valid = doubt == 2;
+		label_convert(&newest, &group);
+		assert_true(legs_log_lacks_marks(&newest.entry));
+	}
+}
+
+static void a_leg_that_has_lost_the_only_log_is_given_up_unless_it_is_the_last(void **state)
+{
+	(void)state;
+	read_with_log_on_first_leg(A | B);
+	labels[0].has_blank_log = true;
+	label_convert(&newest, &group);
+	assert_int_equal(label_places(&newest, &group, LABEL_COMPLETE), B);
+	read_with_log_on_first_leg(A);
+	labels[0].has_blank_log = true;
+	label_convert(&newest, &group);
+	assert_int_equal(label_places(&newest, &group, LABEL_COMPLETE), A);
 }
 
 static void a_leg_without_records_can_be_made_the_only_one(void **state)
@@ -724,7 +768,9 @@ int main(void)
 		TEST(a_trace_of_another_program_makes_a_leg_no_source),
 		TEST(the_backup_counts_only_beside_a_record),
 		TEST(a_leg_whose_log_is_gone_yields_to_another),
-		TEST(any_leg_can_lose_a_log_that_is_on_all),
+		TEST(a_log_on_one_leg_is_converted_like_a_change_that_is_not_used_yet),
+		TEST(a_converted_log_that_may_lack_a_resync_is_not_trusted),
+		TEST(a_leg_that_has_lost_the_only_log_is_given_up_unless_it_is_the_last),
 		TEST(a_leg_without_records_can_be_made_the_only_one),
 		TEST(the_copy_has_a_change_whose_blocks_are_unreadable),
 		TEST(a_copy_that_an_older_version_left_behind_is_refused),

@@ -167,9 +167,7 @@ static void it_is_read_as_it_was_written(void **state)
 		assert_true(read.replaced);
 		assert_int_equal(read.digest, 0xabc1);
 	}
-	/* As version 0.2.0 wrote it. */
-	assert_true(leg_disk_read("8:16 7 0 naa.1\n", &read));
-	assert_int_equal(read.digest, 0);
+	assert_false(leg_disk_read("8:16 7 0 naa.1\n", &read));
 	assert_false(leg_disk_read("", &read));
 	assert_false(leg_disk_read("8:16 x", &read));
 }

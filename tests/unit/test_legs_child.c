@@ -281,9 +281,9 @@ void legs_child_detach_former(const struct next_table *next)
 	(void)next;
 }
 
-int legs_child_plan_repair(const char *uuid, bool spreads_log, struct auto_repair *repair)
+int legs_child_plan_repair(const char *uuid, struct auto_repair *repair)
 {
-	(void)uuid, (void)spreads_log, (void)repair;
+	(void)uuid, (void)repair;
 	return -ENOSYS;
 }
 

@@ -411,15 +411,14 @@ static void a_joiner_that_hears_of_quorum_late_gets_there(void **state)
 
 /* --- daemons of different age --- */
 
-#define NEW_KIND (OP_KIND_BASE + 2)
+#define NEW_KIND     OP_FENCING_SETTING
+#define LACKS_OF_1_0 wire_capability(NEW_KIND)
+#define LACKS_OF_0_2 (LACKS_OF_1_0 | wire_capability(OP_ATTACH_MAP))
 
-/* All of them able to more than the operations of old, but for one. */
 static void init_with_older(struct world *world, uint32_t older)
 {
 	world_init(world);
-	for (uint32_t node = 1; node <= WORLD_NODES; node++)
-		if (node != older)
-			world_node(world, node)->capabilities = 6;
+	world_node(world, older)->lacks = LACKS_OF_1_0;
 }
 
 static uint32_t capabilities(struct world *world, uint32_t node)
@@ -427,30 +426,92 @@ static uint32_t capabilities(struct world *world, uint32_t node)
 	return membership_capabilities(world_node(world, node)->membership);
 }
 
-static void an_ability_counts_while_all_members_have_it(void **state)
+static void a_capability_counts_while_all_members_have_it(void **state)
 {
+	const uint32_t without_legs = WIRE_CAPABILITIES & ~wire_capability(OP_LEGS);
 	struct world world;
 
 	(void)state;
 	init_with_older(&world, 3);
-	world_node(&world, 2)->capabilities = 3;
+	world_node(&world, 2)->lacks = wire_capability(OP_LEGS);
 	world_join(&world, (const uint32_t[]){1, 2, 0});
 	assert_int_equal(capabilities(&world, 1), 0);
 	world_run(&world);
-	assert_int_equal(capabilities(&world, 1), 2);
-	assert_int_equal(capabilities(&world, 2), 2);
+	assert_int_equal(capabilities(&world, 1), without_legs);
 	world_join_one(&world, 3);
-	assert_int_equal(capabilities(&world, 1), 0);
+	assert_false(membership_is_settled(world_node(&world, 1)->membership));
 	world_run(&world);
 	for (uint32_t node = 1; node <= 3; node++)
-		assert_int_equal(capabilities(&world, node), 0);
+		assert_int_equal(capabilities(&world, node), without_legs & ~LACKS_OF_1_0);
 	world_lose(&world, 3, VIEW_LEFT);
-	assert_int_equal(capabilities(&world, 1), 2);
+	assert_int_equal(capabilities(&world, 1), without_legs);
 	world_lose(&world, 2, VIEW_NODEDOWN);
-	assert_int_equal(capabilities(&world, 1), 6);
+	assert_int_equal(capabilities(&world, 1), WIRE_CAPABILITIES);
 	membership_disconnected(world_node(&world, 1)->membership);
-	assert_int_equal(capabilities(&world, 1), 0);
+	assert_false(membership_is_settled(world_node(&world, 1)->membership));
 	world_fini(&world);
+}
+
+/* Also with the lowest ID, which calls the state exchanges. */
+static void a_daemon_before_1_0_gets_no_state_and_is_no_member(void **state)
+{
+	struct world world;
+	size_t count;
+
+	(void)state;
+	world_init(&world);
+	world_node(&world, 1)->lacks = LACKS_OF_0_2;
+	world_join_one(&world, 2);
+	world_run(&world);
+	world_join_one(&world, 1);
+	world_run(&world);
+	world_join_one(&world, 3);
+	world_run(&world);
+	assert_false(membership_is_live(world_node(&world, 1)->membership));
+	for (uint32_t node = 2; node <= 3; node++) {
+		const struct world_node *own = world_node(&world, node);
+
+		assert_true(membership_is_live(own->membership) && !own->must_leave);
+		assert_int_equal(own->too_old, 1);
+		assert_int_equal(membership_members(own->membership, &count)[0], 2);
+		assert_int_equal(count, 2);
+		assert_int_equal(capabilities(&world, node), WIRE_CAPABILITIES);
+	}
+	world_lose(&world, 1, VIEW_LEFT);
+	assert_int_equal(membership_list_refused(world_node(&world, 2)->membership).count, 0);
+	world_node(&world, 1)->lacks = 0;
+	world_join_one(&world, 1);
+	world_run(&world);
+	assert_true(world_is_equal(&world));
+	world_fini(&world);
+}
+
+static void a_daemon_leaves_wherever_one_before_1_0_has_or_gets_the_state(void **state)
+{
+	static const struct {
+		uint32_t first[3],
+			later[3]; /* node 1 has 0.2.0, node 2 today's, and node 3 has 1.0 */
+	} cases[] = {
+		{{1}, {2}},    /* it has the state */
+		{{0}, {1, 2}}, /* it founds the state */
+		{{2, 3}, {1}}, /* 1.0 could serve it */
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct world world;
+
+		init_with_older(&world, 3);
+		world_node(&world, 1)->lacks = LACKS_OF_0_2;
+		if (cases[i].first[0])
+			world_join(&world, cases[i].first);
+		world_run(&world);
+		world_join(&world, cases[i].later);
+		world_run(&world);
+		assert_true(world_node(&world, 2)->must_leave);
+		assert_false(membership_is_live(world_node(&world, 2)->membership));
+		world_fini(&world);
+	}
 }
 
 /* Others may have had quorum meanwhile, with a node that is not known here. */
@@ -507,8 +568,8 @@ static void a_new_operation_out_of_another_partition_is_for_nobody(void **state)
 	world_quorum(&world, 2, QUORUM_YES);
 	world_quorum(&world, 3, QUORUM_NO);
 	world_run(&world);
-	assert_int_equal(capabilities(&world, 1), 0);
-	assert_int_equal(capabilities(&world, 3), 6);
+	assert_int_equal(capabilities(&world, 1), WIRE_CAPABILITIES & ~LACKS_OF_1_0);
+	assert_int_equal(capabilities(&world, 3), WIRE_CAPABILITIES);
 	world_op_of_kind(&world, 3, NEW_KIND);
 	world_merge(&world, QUORUM_YES);
 	world_step(&world, 3);
@@ -539,7 +600,9 @@ int main(void)
 		cmocka_unit_test(an_old_snapshot_is_not_taken_by_a_new_join),
 		cmocka_unit_test(an_old_announcement_is_not_taken_by_a_new_join),
 		cmocka_unit_test(a_joiner_that_hears_of_quorum_late_gets_there),
-		cmocka_unit_test(an_ability_counts_while_all_members_have_it),
+		cmocka_unit_test(a_capability_counts_while_all_members_have_it),
+		cmocka_unit_test(a_daemon_before_1_0_gets_no_state_and_is_no_member),
+		cmocka_unit_test(a_daemon_leaves_wherever_one_before_1_0_has_or_gets_the_state),
 		cmocka_unit_test(without_a_connection_there_was_no_quorum),
 		cmocka_unit_test(a_new_operation_that_an_older_joiner_overtakes_is_applied),
 		cmocka_unit_test(a_new_operation_out_of_another_partition_is_for_nobody),

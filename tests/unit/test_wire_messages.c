@@ -140,7 +140,9 @@ static void every_truncated_message_is_refused(void **state)
 		wire_sample_message((enum wire_sample_message)which, &buffer);
 		assert_int_equal(read_exact(buffer.data, buffer.size), 0);
 		for (size_t size = 0; size < buffer.size; size++)
-			assert_int_equal(read_exact(buffer.data, size), -EBADMSG);
+			/* a_hello_without_capabilities_is_read() has the one exception. */
+			if (which != WIRE_SAMPLE_HELLO || size + sizeof(uint32_t) != buffer.size)
+				assert_int_equal(read_exact(buffer.data, size), -EBADMSG);
 		bytes_free(&buffer);
 	}
 }
@@ -210,28 +212,22 @@ static void a_later_hello_may_say_more(void **state)
 	bytes_free(&buffer);
 }
 
-/* The frozen bytes are those of daemons that say nothing of abilities, and all that these read. */
-static void abilities_stand_behind_what_older_daemons_read(void **state)
+/* So that the daemon of version 0.1.0 is refused by name, and not waited for. */
+static void a_hello_without_capabilities_is_read(void **state)
 {
-	struct bytes_buffer buffer = {0}, longer = {0};
+	struct bytes_buffer buffer = {0};
 	struct bytes_reader reader;
 	struct wire_hello hello;
 
 	(void)state;
 	open_sample(WIRE_SAMPLE_HELLO, WIRE_HELLO, &buffer, &reader);
 	assert_int_equal(wire_hello_decode(&reader, &hello), 0);
-	assert_int_equal(hello.capabilities, 0);
-	hello.capabilities = 0x80000005U;
-	wire_begin(&longer, WIRE_HELLO, 1);
-	wire_hello_encode(&hello, &longer);
-	assert_int_equal(longer.size, buffer.size + 4);
-	assert_memory_equal(longer.data, buffer.data, buffer.size);
-	bytes_reader_init(&reader, longer.data + 8, longer.size - 8);
+	assert_int_equal(WIRE_REQUIRED_CAPABILITIES,
+			 hello.capabilities & ~wire_capability(OP_LEGS));
+	bytes_reader_init(&reader, buffer.data + 8, buffer.size - 8 - sizeof(hello.capabilities));
 	assert_int_equal(wire_hello_decode(&reader, &hello), 0);
-	assert_int_equal(hello.capabilities, 0x80000005U);
-	assert_int_equal(read_exact(longer.data, longer.size - 1), -EBADMSG);
+	assert_int_equal(hello.capabilities, 0);
 	bytes_free(&buffer);
-	bytes_free(&longer);
 }
 
 static void every_later_kind_is_an_ability_of_its_own(void **state)
@@ -368,7 +364,7 @@ int main(void)
 		cmocka_unit_test(a_message_of_operations_is_refused_when_one_is_cut),
 		cmocka_unit_test(the_frame_is_checked),
 		cmocka_unit_test(a_later_hello_may_say_more),
-		cmocka_unit_test(abilities_stand_behind_what_older_daemons_read),
+		cmocka_unit_test(a_hello_without_capabilities_is_read),
 		cmocka_unit_test(every_later_kind_is_an_ability_of_its_own),
 		cmocka_unit_test(operations_are_common_up_to_the_first_that_somebody_cannot_read),
 		cmocka_unit_test(random_bytes_never_crash_the_reader),

@@ -451,6 +451,7 @@ static void hello(struct bytes_buffer *buffer)
 		.state = HELLO_STALE,
 		.join_id = 0x8877665544332211ULL,
 		.lineage = 0xfeed,
+		.capabilities = 0xc00fffffU, /* those of version 1.0 */
 		.era = 7,
 		.position = 500,
 		.exchange = 99,

@@ -7,8 +7,8 @@
  * and then tells all how it has ended. If its daemon leaves before that, the others begin again. So nodes need not know each other's
  * settings, and a node that is partitioned without knowing it runs nothing.
  *
- * Each daemon keeps its own account of this, and the replicated state does not depend on it. While an older daemon is a member,
- * nothing of it can be ordered, and each node acts by itself.
+ * Each daemon keeps its own account of this, and the replicated state does not depend on it. Where a message cannot be
+ * ordered, without Corosync or because a member does not know its topic, the node acts by itself.
  */
 #ifndef CLOGD_CLUSTER_COMMANDS_H
 #define CLOGD_CLUSTER_COMMANDS_H

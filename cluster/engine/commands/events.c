@@ -381,6 +381,5 @@ static void tell(struct engine *engine, struct event *event, const char *uuid,
 
 void events_tell_joiner(struct engine *engine)
 {
-	if (node_all_read(engine, OP_COMMAND))
-		visit_all(engine, tell, NULL);
+	visit_all(engine, tell, NULL);
 }

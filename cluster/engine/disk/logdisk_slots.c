@@ -12,7 +12,7 @@
 
 /* By then the node has stopped answering from its slot, even if it has not noticed that it is out. */
 #define READ_AFTER_MS (LOGDISK_SLOT_LEASE_MS + 50)
-/* What was read is dropped by all if it is ordered when an older daemon is a member. */
+/* The operation with what was read is lost if this node has to fetch the state again meanwhile. */
 #define READ_AGAIN_MS 2000
 
 static_assert(DISKSLOTS_BYTES <= DISK_JOB_BYTES_MAX, "the slots are read at once");

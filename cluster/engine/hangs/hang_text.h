@@ -9,10 +9,7 @@
 
 /* Both append to the string in text[size]. "leg 2 and the log device hang on nodes 1, 3" */
 void hang_text_disks(char *text, size_t size, uint16_t places, const uint32_t *nodes, size_t count);
-/*
- * Half a sentence. While this node `is_frozen`, that is why a mirror's disks are not handled. This is no cause of its own,
- * because older daemons would read that as HANG_IN_DRIVER, and advise a timeout.
- */
+/* Half a sentence. While this node `is_frozen`, that is why a mirror's disks are not handled. */
 void hang_text_cause(char *text, size_t size, enum hang_cause cause, bool is_frozen);
 
 #endif

@@ -111,7 +111,7 @@ static void send_report(struct engine *engine, const char *uuid, const struct re
 {
 	struct bytes_buffer buffer = {0};
 
-	if (!node_all_read(engine, OP_HANGS) || node_is_frozen(engine))
+	if (node_is_frozen(engine))
 		return;
 	bytes_put_u16(&buffer, report->places);
 	bytes_put_u8(&buffer, (uint8_t)report->cause);

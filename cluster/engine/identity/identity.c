@@ -28,13 +28,10 @@ void identity_free(struct engine *engine)
 
 void identity_tell_all(struct engine *engine)
 {
-	struct identity *identity;
+	struct identity *identity = identity_need(engine);
 	const struct identity_mirror *mirror;
 
-	if (!engine->ports.identify_disks)
-		return;
-	identity = identity_need(engine);
-	identity->is_untold = !node_all_read(engine, OP_DISKS);
+	identity->is_untold = !membership_is_settled(engine->membership);
 	if (identity->is_untold)
 		return;
 	FOR_EACH_PART(engine, identity, mirror)
@@ -44,10 +41,10 @@ void identity_tell_all(struct engine *engine)
 
 void identity_follow(struct engine *engine)
 {
-	if (!engine->ports.identify_disks || !engine->identity)
+	if (!engine->identity)
 		return;
 	if (membership_is_live(engine->membership)) {
-		if (engine->identity->is_untold || node_some_cannot_read(engine, OP_DISKS))
+		if (engine->identity->is_untold)
 			identity_tell_all(engine);
 		witness_follow(engine);
 	}
@@ -87,8 +84,6 @@ void identity_hear(struct engine *engine, uint32_t node, const struct wire_op *o
 {
 	struct disks_message message;
 
-	if (!engine->ports.identify_disks)
-		return;
 	if (op->kind == OP_PRESENT && node != engine->settings.node) {
 		if (membership_is_server(engine->membership))
 			identity_tell_all(engine);
@@ -98,7 +93,7 @@ void identity_hear(struct engine *engine, uint32_t node, const struct wire_op *o
 	witness_note_use(engine, op->uuid);
 	if (op->kind == OP_UPDATE || op->kind == OP_ATTACH || op->kind == OP_REJOIN)
 		rollback_hear_marks(engine, op->uuid);
-	if (op->kind == OP_GENERATIONS && engine->ports.advance_labels)
+	if (op->kind == OP_GENERATIONS)
 		rollback_hear_generations(engine, node, op);
 	if (op->kind != OP_DISKS)
 		return;

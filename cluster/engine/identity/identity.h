@@ -4,7 +4,7 @@
  *
  * The record of each mirror with a device-set number has its disk set (state/record/disk_set.h). The first table with
  * a new number defines it. Each later table is compared with it before it is attached, and so is each observation of the
- * legs. While an older daemon is a member, the set is obeyed and does not change.
+ * legs.
  */
 #ifndef CLOGD_CLUSTER_IDENTITY_H
 #define CLOGD_CLUSTER_IDENTITY_H

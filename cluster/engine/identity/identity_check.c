@@ -95,7 +95,7 @@ static bool needs_check(const struct engine *engine, const char *uuid,
 {
 	const struct logargs *table = &instance->args;
 
-	if (!engine->ports.identify_disks || !table->devices_id)
+	if (!table->devices_id)
 		return false;
 	return is_known(identity_find_mirror(engine, uuid), table) ||
 	       (!instance->reconnect && legs_is_administrators(engine, uuid, table) &&
@@ -326,8 +326,7 @@ static bool may_not_be_live(const struct engine *engine, const char *uuid,
 {
 	const struct instance *attached = locallog_find(engine, uuid)->active;
 
-	return engine->ports.identify_disks && instance->args.devices_id &&
-	       instance_is_reconnecting(instance) &&
+	return instance->args.devices_id && instance_is_reconnecting(instance) &&
 	       (livetable_was_another(engine, uuid, instance->luid) ||
 		(attached &&
 		 logargs_devices_differ(attached->args.devices_id, instance->args.devices_id)));

@@ -68,12 +68,12 @@ struct identity_witness {
 	/* The last ring in which it was, also under an earlier daemon; 0: none. */
 	uint64_t up_to_date_ring;
 	uint64_t inquorate_ms; /* when this node was last seen without quorum */
-	bool is_untold;        /* what this node has said may have been dropped */
+	bool is_untold; /* a daemon that is joining may have missed what this node has said */
 };
 
 struct identity {
 	struct identity_witness witness;
-	bool is_untold; /* identity_tell_all() was called while not all members could read it */
+	bool is_untold; /* identity_tell_all() was called during a state exchange */
 };
 
 /* --- identity_set.c --- */

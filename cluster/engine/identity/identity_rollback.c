@@ -27,8 +27,7 @@ void rollback_tell(struct engine *engine, const struct identity_mirror *mirror)
 {
 	struct bytes_buffer buffer = {0};
 
-	if (!mirror->generations.count || !node_all_read(engine, OP_GENERATIONS) ||
-	    PLANTED(KEEP_GENERATIONS))
+	if (!mirror->generations.count || PLANTED(KEEP_GENERATIONS))
 		return;
 	label_generations_encode(&mirror->generations, &buffer);
 	node_send_bytes(engine, mirror->uuid, OP_GENERATIONS, &buffer);

@@ -58,7 +58,7 @@ bool identity_is_used_here(const struct engine *engine, const char *uuid)
 
 bool identity_can_agree(const struct engine *engine)
 {
-	return !node_is_frozen(engine) && node_all_read(engine, OP_DISKS);
+	return !node_is_frozen(engine) && membership_is_settled(engine->membership);
 }
 
 void identity_propose_set(struct engine *engine, const char *uuid, struct disk_set *next,

@@ -119,7 +119,7 @@ void identity_judge_sight(struct engine *engine, const char *uuid, struct legs_s
 	uint16_t foreign;
 	uint16_t used;
 
-	if (!engine->ports.identify_disks || !list->shape.devices_id)
+	if (!list->shape.devices_id)
 		return;
 	mirror = identity_need_mirror(engine, uuid);
 	used = legs_places_used(engine, uuid, &list->shape);

@@ -42,7 +42,7 @@ void identity_learn_from_log(struct engine *engine, const char *uuid, const stru
 			disklog_header_kind(header) == DISKLOG_VALID &&
 			header->owner == disklog_owner(uuid);
 
-	if (!engine->ports.identify_disks || !table->devices_id)
+	if (!table->devices_id)
 		return;
 	/* With other data on it, the device may only have the name of the log device, which this node cannot read then. */
 	if (was_used || (has_other_data(uuid, header) && engine->identity &&
@@ -86,7 +86,6 @@ static bool have_others_another_size(const struct engine *engine,
 
 static void add_witnesses(const struct engine *engine, struct start_question *question)
 {
-	question->cluster.checks_disks = engine->ports.identify_disks;
 	question->cluster.witnesses = witness_judge(engine);
 	question->cluster.is_witness = engine->identity->witness.role == WITNESS_YES;
 	question->cluster.has_witness = witness_is_any_present(engine);
@@ -132,9 +131,7 @@ static struct start_question ask(const struct engine *engine, const char *uuid,
 		.table = table,
 		.cluster.is_frozen = node_is_frozen(engine),
 		.cluster.lacks_backup_block = lacks_backup_block(&engine->settings),
-		.cluster.can_drop_disks = legs_are_switched_on(engine) &&
-					  !legs_are_left_alone(engine) &&
-					  !node_some_cannot_read(engine, OP_DISKS),
+		.cluster.can_drop_disks = !legs_are_left_alone(engine),
 		.mirror.disks = &unknown,
 		.mirror.is_in_use = identity_is_in_use(engine, uuid),
 		.mirror.is_used_here = identity_is_used_here(engine, uuid),

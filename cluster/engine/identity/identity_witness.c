@@ -71,11 +71,10 @@ void identity_begin(struct engine *engine)
 {
 	struct identity_witness *witness;
 
-	if (!engine->ports.identify_disks ||
-	    (engine->identity && engine->identity->witness.role != WITNESS_UNDECIDED))
+	if (engine->identity && engine->identity->witness.role != WITNESS_UNDECIDED)
 		return;
 	witness = &identity_need(engine)->witness;
-	/* Older versions save records, and nothing about witnesses. Other files do not show that the records have survived. */
+	/* Version 0.2.0 has saved records, and nothing about witnesses. Other files do not show that the records have survived. */
 	witness->role = legs_know_any(engine) ? WITNESS_YES : WITNESS_NO;
 	if (witness->role == WITNESS_YES)
 		set_ever_ran(engine, node_list_known(engine));
@@ -84,7 +83,7 @@ void identity_begin(struct engine *engine)
 
 void identity_note_user(struct engine *engine, const char *uuid, uint32_t node)
 {
-	if (engine->ports.identify_disks && *uuid && strlen(uuid) < ULOG_UUID_SIZE)
+	if (*uuid && strlen(uuid) < ULOG_UUID_SIZE)
 		nodelist_add(&identity_need_mirror(engine, uuid)->users, node);
 }
 
@@ -96,7 +95,7 @@ void witness_tell(struct engine *engine)
 
 	FOR_EACH_PART(engine, identity, mirror) {
 		rollback_tell(engine, mirror);
-		if (node_all_read(engine, OP_PROPOSAL) && !mirror->may_lack_generations &&
+		if (!mirror->may_lack_generations &&
 		    nodelist_has(&mirror->users, engine->settings.node))
 			node_send_disks(engine, mirror->uuid,
 					&(struct disks_message){.kind = DISKS_USED});
@@ -251,9 +250,6 @@ enum witness_verdict witness_judge(const struct engine *engine)
 
 	if (!membership_is_live(engine->membership))
 		return WITNESS_UNHEARD;
-	/* Older daemons do not say what they remember. */
-	if (node_some_cannot_read(engine, OP_DISKS))
-		return WITNESS_USUAL;
 	(void)membership_members(engine->membership, &member_count);
 	if (node_is_frozen(engine) || declared < member_count ||
 	    (may_witness_join(engine, member_count) && !is_majority(engine, member_count)))
@@ -298,7 +294,7 @@ bool witness_may_be_outdated(const struct engine *engine, const char *uuid)
 		return false;
 	return node_waits_for_fencing(engine) &&
 	       (engine->settings.minority_may_be_quorate || !witness_are_most_nodes_up(engine)) &&
-	       node_all_read(engine, OP_DISKS) && witness_judge(engine) == WITNESS_USUAL;
+	       witness_judge(engine) == WITNESS_USUAL;
 }
 
 size_t witness_count_users(const struct engine *engine, const struct identity_mirror *mirror)
@@ -341,9 +337,9 @@ void witness_follow(struct engine *engine)
 	for (uint32_t i = 0; i < declared.count; i++)
 		if (!membership_is_member(engine->membership, declared.nodes[i]))
 			forget_member(engine, declared.nodes[i]);
-	if (witness->is_untold && node_all_read(engine, OP_DISKS))
+	if (witness->is_untold && membership_is_settled(engine->membership))
 		witness_tell(engine);
-	witness->is_untold = !node_all_read(engine, OP_DISKS);
+	witness->is_untold = !membership_is_settled(engine->membership);
 	if (witness->role != WITNESS_YES && witness_judge(engine) == WITNESS_PROVEN)
 		witness_become(engine);
 }

@@ -164,6 +164,8 @@ void legs_tell_disks(struct engine *engine, const char *uuid);
 
 /* It takes part in decisions on legs. */
 bool legs_are_switched_on(const struct engine *engine);
+/* The last state exchange has found a member with `replace-legs = off`, and no other one is under way. */
+bool legs_are_off_on_any_node(const struct engine *engine);
 /* Some member does not, so nothing is taken out of use, or back. False while that is not known. */
 bool legs_are_left_alone(const struct engine *engine);
 /* It has the record of some mirror. */
@@ -175,10 +177,7 @@ bool legs_are_being_filled(const struct engine *engine, const char *uuid,
 bool legs_ends_resyncs(const struct engine *engine, const struct regionlog *state);
 /* clogd's helper is loading or resuming a table of the mirror on this node. */
 bool legs_are_being_changed(const struct engine *engine, const char *uuid);
-/*
- * The mirror is longer than all tables that are attached, so no resync reaches its end. Beside an older daemon, the tables
- * decide once all nodes are attached.
- */
+/* The mirror is longer than all tables that are attached, so no resync reaches its end. */
 bool legs_are_partly_used(const struct engine *engine, const struct regionlog *state);
 
 /* --- what other directories have found out --- */
@@ -203,7 +202,7 @@ uint32_t legs_configured_on_log(const struct engine *engine, const char *uuid,
 				const uint8_t *block);
 /*
  * Returns the record if the regions that its legs miss are to stay dirty on the log of this table; otherwise NULL. On a log device
- * they do only while a labelled mirror has one leg in use: older daemons would clear those bits, and leave the header as it is.
+ * they do only while a labelled mirror has one leg in use, because the header of a log device does not say what its bits stand for.
  */
 const struct mirror_record *legs_missed_on_log(const struct engine *engine, const char *uuid,
 					       const struct instance *table);
@@ -253,10 +252,6 @@ uint16_t legs_suspects(const struct engine *engine, const char *uuid);
 bool legs_had_suspects(const struct engine *engine, const char *uuid);
 /* By the mirror's present disks. */
 bool legs_have_log(const struct engine *engine, const char *uuid);
-/* All daemons can keep a log on the legs. */
-bool legs_can_have_logs(const struct engine *engine);
-/* An older version has put the log on one leg, and it can go to all legs now without a time in memory. */
-bool legs_should_spread_log(const struct engine *engine, const char *uuid);
 /*
  * Merges the entry of the newest label. True: the record has that layout now, or one that was to follow it, or another change
  * of the same layout that trusts no further disk.

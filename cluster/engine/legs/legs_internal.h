@@ -9,16 +9,13 @@
 
 struct legs_message;
 
-/*
- * The epoch in a change that leaves the legs as they are. Older daemons take it for a change like any other, with the same
- * result, because they count the epochs themselves.
- */
+/* The epoch in a change that leaves the legs as they are, and only raises the record's epoch. */
 #define LEGS_EPOCH_COUNTS 0
 
 struct legs {
 	struct record_table records;
 	uint64_t due_ms;   /* of the next pass */
-	bool are_untold;   /* legs_tell_all() was called while some daemon could not read it */
+	bool are_untold;   /* legs_tell_all() was called during a state exchange */
 	bool any_returned; /* some watch may wait for the log device */
 	/* Until then, other daemons may still tell this one what a leg has missed. */
 	uint64_t news_until_ms;
@@ -52,7 +49,7 @@ bool legs_had_id(const struct legs_watch *watch, uint32_t devices_id);
 void legs_send_message(struct engine *engine, const char *uuid, const struct legs_message *message);
 /* Sends the record to all daemons, with or without the missed regions. */
 void legs_tell(struct engine *engine, const struct mirror_record *record, bool with_missed);
-/* Replaces the record of all daemons, older ones too. Legs that are not in use lack everything from then on. */
+/* Replaces the record of all daemons. Legs that are not in use lack everything from then on. */
 void legs_send_later(struct engine *engine, const char *uuid, const struct legs_entry *entry);
 
 /* --- legs_query.c --- */
@@ -121,8 +118,6 @@ const char *legs_spares_other_taker(const struct engine *engine, const struct le
 void legs_propose(struct engine *engine, struct legs_watch *watch);
 /* No region is out of sync, up to the end of the longest table that any node has. */
 bool legs_is_in_sync(const struct regionlog *state);
-/* The layout has several complete legs, but only the first one counts as valid. False for NULL. */
-bool legs_distrusts_complete(const struct mirror_record *record);
 /* This node is the server, and its last message about the mirror is ordered or lost. */
 bool legs_may_propose(const struct engine *engine, const struct legs_watch *watch);
 void legs_proposal_sent(const struct engine *engine, struct legs_watch *watch);
@@ -165,10 +160,6 @@ void legs_drop_suspects_at_stop(struct engine *engine, struct legs_watch *watch)
 const struct disk_set *legs_known_disks(const struct engine *engine, const char *uuid);
 /* The record's entry, or that of a new mirror. It has no leg if the disks are not known, or are not those of the entry. */
 struct legs_entry legs_known_entry(const struct engine *engine, const char *uuid);
-/* An older version has put the log into the log area of one leg. */
-bool legs_have_log_on_one(const struct engine *engine, const char *uuid);
-/* The same, and all nodes could put it on all legs. */
-bool legs_may_spread_log(const struct engine *engine, const char *uuid);
 /* Returns a view of this node with what its log areas add: legs that fail, and the log device if no leg is left for the log. */
 uint16_t legs_judge_log_areas(const struct engine *engine, const char *uuid, uint16_t failing);
 

@@ -3,7 +3,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
 #include "cluster/engine/node/node.h"
-#include "cluster/state/label/auto_repair.h"
+#include "cluster/state/label/label_convert.h"
 #include "cluster/state/record/redefine.h"
 
 const struct disk_set *legs_known_disks(const struct engine *engine, const char *uuid)
@@ -75,28 +75,6 @@ bool legs_have_log(const struct engine *engine, const char *uuid)
 	return label_has_log_on_legs(legs_known_disks(engine, uuid));
 }
 
-bool legs_can_have_logs(const struct engine *engine)
-{
-	return membership_capabilities(engine->membership) & WIRE_LOGS_ON_LEGS;
-}
-
-bool legs_have_log_on_one(const struct engine *engine, const char *uuid)
-{
-	return label_is_id(disk_set_id_at(legs_known_disks(engine, uuid), LEGS_LOG_PLACE,
-					  LABEL_ID_PREFIX)) &&
-	       !legs_have_log(engine, uuid);
-}
-
-bool legs_may_spread_log(const struct engine *engine, const char *uuid)
-{
-	const struct disk_set *disks = legs_known_disks(engine, uuid);
-	const struct redefinition unchanged = redefinition_of_shape(&disks->shape);
-
-	return legs_have_log_on_one(engine, uuid) &&
-	       auto_repair_has_room_for_log(disks, &unchanged) && legs_can_have_logs(engine) &&
-	       legs_can_agree(engine);
-}
-
 /* The last complete leg has to stay, so the log has to do without it. */
 static uint16_t find_unwritable(const struct engine *engine, const char *uuid,
 				const struct legs_entry *entry)
@@ -123,6 +101,10 @@ uint16_t legs_judge_log_areas(const struct engine *engine, const char *uuid, uin
 	uint16_t in_use = legs_places_in_use(&entry.layout);
 	uint16_t labelled = label_labelled_legs(legs_known_disks(engine, uuid));
 
+	/* Of a mirror that version 1.0 has started, and whose labels are not converted yet (label_convert.h). */
+	if (label_is_log_of_one_leg(disk_set_id_at(legs_known_disks(engine, uuid), LEGS_LOG_PLACE,
+						   LABEL_ID_PREFIX)))
+		return failing | LEGS_LOG_BIT;
 	if (!legs_have_log(engine, uuid))
 		return failing;
 	failing = (failing & (uint16_t)~LEGS_LOG_BIT) | find_unwritable(engine, uuid, &entry);

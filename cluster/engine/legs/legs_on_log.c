@@ -81,7 +81,7 @@ uint32_t legs_configured_on_log(const struct engine *engine, const char *uuid, c
 		return 0;
 	if (read_note(block, &header, &entry))
 		return entry.configured_id;
-	/* Older daemons leave out the note during a change, so the number may also be that of a layout. */
+	/* A header has no note if its writer had no record of that layout, so the number may also be that of a layout. */
 	return record ? 0 : header.devices_id;
 }
 
@@ -153,8 +153,8 @@ uint64_t legs_learn_from_log(struct engine *engine, const char *uuid, const stru
 				     .follows_legs = legs_are_followed(engine, uuid)};
 	bool was_used;
 
-	if (!engine->ports.look_at_legs || !table->devices_id ||
-	    !read_header(uuid, block, &header) || !read_note(block, &header, &entry))
+	if (!table->devices_id || !read_header(uuid, block, &header) ||
+	    !read_note(block, &header, &entry))
 		return 0;
 	was_used = entry.layout.devices_id == header.devices_id;
 	/* Nodes that use the mirror know better what has become of a change. */

@@ -38,7 +38,7 @@ static void correct_sender(struct engine *engine, const char *uuid, const struct
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
 	legs_tell(engine, record, false);
-	if (record->entry.configured_id != theirs->configured_id && node_all_read(engine, OP_DISKS))
+	if (record->entry.configured_id != theirs->configured_id)
 		legs_tell_disks(engine, uuid);
 }
 
@@ -406,13 +406,9 @@ void legs_other_came(struct engine *engine)
 {
 	struct legs_watch *watch;
 
-	/* The log goes to all legs after a look, and that node may have had the last daemon that cannot follow. */
-	FOR_EACH_PART(engine, legs, watch) {
+	FOR_EACH_PART(engine, legs, watch)
 		if (has_trouble(engine, watch))
 			legs_report_view(engine, watch, engine->now_ms);
-		else if (legs_have_log_on_one(engine, watch->uuid))
-			legs_look_at(engine, watch, engine->now_ms);
-	}
 	if (membership_is_server(engine->membership))
 		legs_tell_all(engine);
 }

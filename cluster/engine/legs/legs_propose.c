@@ -139,18 +139,6 @@ bool legs_is_in_sync(const struct regionlog *state)
 	return regionlog_first_unsynced(state, regions) >= regions;
 }
 
-bool legs_should_spread_log(const struct engine *engine, const char *uuid)
-{
-	const struct regionlog *state = replica_find(engine->replica, uuid);
-	const struct mirror_record *record = legs_find_record(engine, uuid);
-
-	if (!state || !record || !legs_may_spread_log(engine, uuid))
-		return false;
-	return record->entry.layout.log_in_memory ||
-	       (legs_is_in_sync(state) && !record->entry.returning &&
-		!record->entry.only_first_leg_valid);
-}
-
 /* When the decision may come out differently without any new view. */
 static uint64_t next_decision_ms(const struct engine *engine, const struct legs_watch *watch,
 				 const struct mirror_record *record)
@@ -173,24 +161,8 @@ bool legs_may_propose(const struct engine *engine, const struct legs_watch *watc
 	return membership_is_server(engine->membership) && !is_proposal_under_way(engine, watch);
 }
 
-bool legs_distrusts_complete(const struct mirror_record *record)
-{
-	return record && record->entry.only_first_leg_valid && record->entry.layout.complete > 1;
-}
-
-/*
- * Older daemons leave it to the server, even if that does not use the mirror. Nor do they learn that another node distrusts its
- * saved record, so that node has to speak for itself. It does so only while it uses the mirror, and can flush the legs.
- */
 bool legs_ends_resyncs(const struct engine *engine, const struct regionlog *state)
 {
-	if (!node_all_read(engine, OP_WAS_FENCED)) {
-		const struct locallog *log = locallog_find(engine, state->uuid);
-
-		return membership_is_server(engine->membership) ||
-		       (log && log->active &&
-			legs_distrusts_complete(legs_find_record(engine, state->uuid)));
-	}
 	for (size_t i = 0; i < state->node_count; i++)
 		if (regionlog_is_served(&state->nodes[i]) && !state->nodes[i].released)
 			return state->nodes[i].node == engine->settings.node;
@@ -271,10 +243,7 @@ static uint64_t held_for_ms(const struct engine *engine, bool holds, uint64_t *s
 	return *since_ms ? engine->now_ms - *since_ms : 0;
 }
 
-/*
- * All nodes have loaded a table with more spares while a leg is missing. Older daemons must also learn that these are
- * blank, so the whole record is sent.
- */
+/* All nodes have loaded a table with more spares while a leg is missing. The whole record says that these are blank. */
 static void add_spares(struct engine *engine, const struct legs_watch *watch,
 		       const struct mirror_record *record, uint8_t configured)
 {
@@ -304,10 +273,10 @@ static bool may_complete(const struct engine *engine, const struct regionlog *st
 	       (change->layout.devices_id == change->previous_id || !unfenced_any(engine));
 }
 
-/* If the log is on the legs, its writer says in its view which one has failed. An older daemon can write to none. */
+/* If the log is on the legs, its writer says in its view which one has failed. */
 static bool has_log_failed(const struct engine *engine, const struct regionlog *state)
 {
-	return state->failed && !(legs_have_log(engine, state->uuid) && legs_can_have_logs(engine));
+	return state->failed && !legs_have_log(engine, state->uuid);
 }
 
 /* Nodes that have suspended the mirror for a reload do not resume it with a first leg that fails. All may be waiting so. */

@@ -301,27 +301,12 @@ bool legs_are_being_changed(const struct engine *engine, const char *uuid)
 	return watch && legs_helper_is_running(watch);
 }
 
-static bool are_all_attached(const struct engine *engine, const struct regionlog *state)
-{
-	const struct nodelist known = nodes_list(&engine->nodes, NODE_KNOWN, 0);
-
-	for (uint32_t i = 0; i < known.count; i++) {
-		const struct regionlog_node *part = regionlog_find_node(state, known.nodes[i]);
-
-		if (!part || !part->attached)
-			return false;
-	}
-	return true;
-}
-
 bool legs_are_partly_used(const struct engine *engine, const struct regionlog *state)
 {
 	const struct mirror_record *record = legs_find_record(engine, state->uuid);
 	struct mirror_shape shape;
 
-	/* Beside an older daemon, the recorded size cannot follow when all nodes have changed to shorter tables. */
-	if (!engine->legs ||
-	    (node_some_cannot_read(engine, OP_DISKS) && are_all_attached(engine, state)))
+	if (!engine->legs)
 		return false;
 	shape = record_table_shape(&engine->legs->records, state->uuid);
 	return shape.devices_id == (record ? record->entry.configured_id : state->devices_id) &&

@@ -142,7 +142,6 @@ bool legs_recall(struct engine *engine, const char *uuid, const void *bytes, siz
 {
 	struct legs_entry entry;
 
-	assert(engine->ports.look_at_legs);
 	if (strlen(uuid) >= ULOG_UUID_SIZE || !legs_entry_load(bytes, size, &entry))
 		return false;
 	legs_merge(engine, uuid, &(struct merge_input){.source = MERGE_FROM_FILE, .entry = &entry});
@@ -174,7 +173,7 @@ void legs_send_message(struct engine *engine, const char *uuid, const struct leg
 /* What was decided before still holds while legs are left alone, and a node that was away has to learn it. */
 static enum wire_op_kind kind_for_records(const struct engine *engine)
 {
-	return node_some_cannot_read(engine, OP_LEGS) ? OP_RECORD : OP_LEGS;
+	return legs_are_off_on_any_node(engine) ? OP_RECORD : OP_LEGS;
 }
 
 void legs_tell(struct engine *engine, const struct mirror_record *record, bool with_missed)
@@ -202,7 +201,7 @@ void legs_tell_all(struct engine *engine)
 
 	if (!engine->legs)
 		return;
-	engine->legs->are_untold = !node_all_read(engine, kind_for_records(engine));
+	engine->legs->are_untold = !membership_is_settled(engine->membership);
 	if (engine->legs->are_untold)
 		return;
 	for (size_t i = 0; (record = legs_next_record(engine, &i));)

@@ -95,7 +95,7 @@ bool legs_resync_is_finishing(const struct engine *engine, const char *uuid)
 	if (!state || !state->devices_id || !legs_are_handled(engine, uuid) ||
 	    !legs_is_in_sync(state))
 		return false;
-	return !record || legs_distrusts_complete(record);
+	return !record || (record->entry.only_first_leg_valid && record->entry.layout.complete > 1);
 }
 
 void legs_report_dropped(struct engine *engine, const struct legs_watch *watch, uint16_t before,

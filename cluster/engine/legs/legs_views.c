@@ -181,9 +181,6 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 		/* Also with LEGS_CANNOT_KEEP: a disk that fails on another node may stay in use only because of that. */
 		if ((failing & ~LEGS_SPARES_SHOW_DATA) || legs_need_views(record))
 			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
-		/* The log goes to all legs after a look, and the end of a resync causes none. */
-		if (legs_may_spread_log(engine, uuid))
-			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
 		/* No event tells that the top device of a split mirror has got another table, and the lower ones must go. */
 		if (record && legs_is_split(&record->entry.layout))
 			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);

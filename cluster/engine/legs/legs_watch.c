@@ -93,7 +93,7 @@ void legs_decide_now(struct engine *engine, struct legs_watch *watch)
 
 bool legs_are_switched_on(const struct engine *engine)
 {
-	return engine->ports.look_at_legs && !engine->settings.leaves_legs_alone;
+	return !engine->settings.leaves_legs_alone;
 }
 
 bool legs_are_followed(const struct engine *engine, const char *uuid)
@@ -107,15 +107,20 @@ bool legs_are_followed(const struct engine *engine, const char *uuid)
 	       (!legs_is_as_configured(&record->entry) || legs_need_full_copy(&record->entry));
 }
 
+bool legs_are_off_on_any_node(const struct engine *engine)
+{
+	return membership_is_settled(engine->membership) && node_some_cannot_read(engine, OP_LEGS);
+}
+
 bool legs_can_agree(const struct engine *engine)
 {
-	return node_all_read(engine, OP_LEGS);
+	return membership_is_settled(engine->membership) && !legs_are_off_on_any_node(engine);
 }
 
 bool legs_are_left_alone(const struct engine *engine)
 {
 	return !legs_are_switched_on(engine) ||
-	       (membership_is_live(engine->membership) && node_some_cannot_read(engine, OP_LEGS));
+	       (membership_is_live(engine->membership) && legs_are_off_on_any_node(engine));
 }
 
 bool legs_are_handled(const struct engine *engine, const char *uuid)

@@ -3,8 +3,7 @@
  * Extents that the module dm-log-clogd borrows: it writes anywhere in them without a MARK (module/mark_cache.h). The daemon lends
  * only what it has marked already, so the module causes no marks, and a request for an extent never waits.
  *
- * The module names a range in place of a region (common/ulog.h). It asks with IS_CLEAN, and gives back with CLEAR. An older
- * daemon rejects both.
+ * The module names a range in place of a region (common/ulog.h). It asks with IS_CLEAN, and gives back with CLEAR.
  */
 #ifndef CLOGD_CLUSTER_EXTENTS_H
 #define CLOGD_CLUSTER_EXTENTS_H

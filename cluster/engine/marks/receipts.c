@@ -17,7 +17,7 @@ static size_t count_needed(const struct engine *engine)
 	size_t half = node_ring_size(engine) / 2;
 	size_t members;
 
-	if (node_some_cannot_read(engine, OP_RECEIPT) || PLANTED(NO_RECEIPTS))
+	if (PLANTED(NO_RECEIPTS))
 		return 0;
 	(void)membership_members(engine->membership, &members);
 	return members > half ? half : members - (members > 0);

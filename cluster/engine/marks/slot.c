@@ -33,7 +33,7 @@ static bool may_use(const struct engine *engine, const struct locallog *log,
 	       diskslots_are_within(slots, table->size_bytes) &&
 	       regionlog_allows_slots(state, slots) && !node_is_frozen(engine) &&
 	       !engine->quiescing && !log->marks->settling_stopped &&
-	       node_all_read(engine, OP_SLOT_READ) && !legs_are_missing_writes(engine, log->uuid);
+	       !legs_are_missing_writes(engine, log->uuid);
 }
 
 /* When the OP_SLOT is settled, the header on the device says that the slots count. */

@@ -139,7 +139,7 @@ void comparisons_follow(struct engine *engine)
 {
 	struct compared *record;
 
-	if (node_is_frozen(engine) || !node_all_read(engine, OP_COMPARED))
+	if (node_is_frozen(engine))
 		return;
 	FOR_EACH_PART(engine, compared, record) {
 		if (engine->now_ms < record->tell_ms)

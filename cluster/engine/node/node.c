@@ -77,14 +77,10 @@ const struct regionlog_node *node_own_part(const struct engine *engine, const ch
 	return state ? regionlog_find_node(state, engine->settings.node) : NULL;
 }
 
-bool node_all_read(const struct engine *engine, enum wire_op_kind kind)
-{
-	return !(wire_capability(kind) & ~membership_capabilities(engine->membership));
-}
-
 bool node_some_cannot_read(const struct engine *engine, enum wire_op_kind kind)
 {
-	return !node_all_read(engine, kind) && !membership_is_in_exchange(engine->membership);
+	return !membership_is_in_exchange(engine->membership) &&
+	       (wire_capability(kind) & ~membership_capabilities(engine->membership));
 }
 
 void node_send_by(struct engine *engine, struct locallog *log, struct wire_op *op, uint64_t due_ms)
@@ -98,12 +94,12 @@ void node_send_by(struct engine *engine, struct locallog *log, struct wire_op *o
 		log->counters[COUNTER_OPERATIONS]++;
 	}
 	/* Wide marks would fill many packets at once. If one with the token is lost then, all messages wait for a second. */
-	if (op->kind == OP_UPDATE && node_all_read(engine, OP_UPDATE_RUNS) &&
-	    wire_op_is_shorter_in_runs(op))
+	if (op->kind == OP_UPDATE && wire_op_is_shorter_in_runs(op))
 		op->kind = OP_UPDATE_RUNS;
 	outbox_operation(engine->outbox, op, membership_version(engine->membership), due_ms);
 	/* If the state exchange finds a member that cannot read it, all drop it, and what follows it in its message. */
-	if (!node_all_read(engine, op->kind))
+	if (membership_is_in_exchange(engine->membership) &&
+	    (wire_capability(op->kind) & ~WIRE_REQUIRED_CAPABILITIES))
 		outbox_end_message(engine->outbox);
 	wire_op_free(op);
 }

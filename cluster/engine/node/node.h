@@ -113,8 +113,7 @@ void node_save_bytes(const struct engine *engine, enum saved_kind kind, const ch
 		     struct bytes_buffer *buffer);
 /* What the state says of this node's part in a log; NULL: it has none. */
 const struct regionlog_node *node_own_part(const struct engine *engine, const char *uuid);
-/* Whether the members can read operations of that kind (wire.h). During a state exchange both may be false: it is not known yet. */
-bool node_all_read(const struct engine *engine, enum wire_op_kind kind);
+/* Some member lacks the capability for that kind (wire.h), or this daemon is not connected. False during a state exchange. */
 bool node_some_cannot_read(const struct engine *engine, enum wire_op_kind kind);
 /* Begins a flush of that mirror's legs (ports.h). Returns its serial number, which is never 0. */
 uint64_t node_flush_legs(struct engine *engine, const char *uuid);

@@ -173,7 +173,7 @@ enum engine_offline {
 	ENGINE_OFFLINE_NO_LEG,        /* the mirror has no such leg */
 	ENGINE_OFFLINE_LAST,          /* no other leg that may be used has all data */
 	ENGINE_OFFLINE_OFF,           /* this daemon leaves legs alone */
-	ENGINE_OFFLINE_OFF_ELSEWHERE, /* another one does, or is too old, or just joins */
+	ENGINE_OFFLINE_OFF_ELSEWHERE, /* another one does, or just joins */
 	ENGINE_OFFLINE_OTHERS_MIRROR, /* its table has no number for its devices: LVM's, say */
 	ENGINE_OFFLINE_FIRST_COPY, /* nothing is known of its legs until they have been in sync */
 	ENGINE_OFFLINE_NO_QUORUM,
@@ -181,7 +181,7 @@ enum engine_offline {
 /* Where an administrator's limit for copying holds. */
 enum engine_limit {
 	ENGINE_LIMIT_EVERYWHERE,
-	ENGINE_LIMIT_HERE, /* there is no quorum, or some daemon is older or just joins */
+	ENGINE_LIMIT_HERE, /* there is no quorum, or some daemon just joins */
 	ENGINE_LIMIT_NO_LOG,
 };
 struct legs_layout; /* state/record/mirror_record.h */
@@ -262,7 +262,7 @@ struct engine_ports {
 	void (*read_errors)(void *context, const char *uuid);
 	/*
 	 * Run repair_region() on the legs of this node's device with the log, after any such run of an earlier daemon has ended.
-	 * Answered by engine_region_repaired. NULL: nobody can.
+	 * Answered by engine_region_repaired.
 	 */
 	void (*repair_region)(void *context, const char *uuid, const struct repair_task *task);
 	/*
@@ -286,8 +286,7 @@ struct engine_ports {
 	void (*save)(void *context, const struct saved *saved);
 	/*
 	 * Legs of mirrors. Each call is about this node's device that has the log; `layout` are the legs that all nodes should
-	 * use, NULL for the administrator's, whose table has the number `configured_id`. NULL ports, for tests that have
-	 * no legs: SAVED_LEGS must not be recalled.
+	 * use, NULL for the administrator's, whose table has the number `configured_id`.
 	 *
 	 * look_at_legs is answered by engine_legs_seen, the others by engine_legs_changed: change_legs loads a table with
 	 * these legs (without a layout: the same one, anew) and suspends the device, use_legs resumes it.
@@ -311,23 +310,19 @@ struct engine_ports {
 			 size_t count);
 	/*
 	 * The RESUME of this node's device waits: read which disks its table names, in their usual order and without I/O to
-	 * them. Answered by engine_disks_identified. NULL: disks are not known by their identities.
+	 * them. Answered by engine_disks_identified.
 	 * Whatever a call starts chooses disks by the SAVED_DISK_SET that was saved before it.
 	 */
 	void (*identify_disks)(void *context, const char *uuid, uint32_t devices_id);
-	/*
-	 * Write the labels of this node's mirror with their next generation; engine_learn_generations() follows if that succeeds.
-	 * NULL: this daemon counts as an older one, which knows no generations.
-	 */
+	/* Write the labels of this node's mirror with their next generation; engine_learn_generations() follows if that succeeds. */
 	void (*advance_labels)(void *context, const char *uuid);
-	/*
-	 * Do this node's part of a proposal. Answered by engine_prepared, and not before this call has returned. NULL: this
-	 * daemon counts as an older one, which takes no proposals.
-	 */
+	/* Do this node's part of a proposal. Answered by engine_prepared, and not before this call has returned. */
 	void (*prepare)(void *context, const char *uuid, uint64_t serial,
 			const struct proposal *proposal);
 	/* End the daemon, and let none start until this node is rebooted (peers/fenced.h). NULL: it only stays frozen. */
 	void (*fenced)(void *context);
+	/* End the daemon, because a daemon older than 1.0 has the cluster's state. NULL: it only stays frozen. */
+	void (*leave)(void *context);
 	/*
 	 * While it is open, the kernel's RESUME in a reconnect of that log must find a listener and get its answer, even if this
 	 * daemon ends. Where that fails after all, the next daemon recalls SAVED_INTERRUPTED. False: the reconnect

@@ -8,7 +8,7 @@
  *     under way while it was read: what differs, differs for good.
  *
  * The message is needed: a node gets its own mark first, and writes before this one has heard of it. It is an UPDATE of
- * nothing, which every released daemon takes. Nodes that use their slots give these up when they hear it, and the watch
+ * nothing. Nodes that use their slots give these up when they hear it, and the watch
  * waits for that, because their marks come late.
  */
 #ifndef CLOGD_CLUSTER_REGIONWATCH_H

@@ -88,8 +88,6 @@ int fenced_confirm(struct engine *engine, uint32_t node)
 	if (!membership_is_member(engine->membership, engine->settings.node) ||
 	    !replica_is_present(engine->replica, engine->settings.node))
 		return -EAGAIN;
-	if (membership_find_unable(engine->membership, wire_capability(OP_CONFIRMED)))
-		op.kind = OP_FENCED;
 	node_send(engine, NULL, &op);
 	return 0;
 }
@@ -159,27 +157,6 @@ void fenced_tell(struct engine *engine)
 			.kind = OP_WAS_FENCED, .node = fencing->node, .ring = fencing->ring};
 
 		node_send(engine, NULL, &op);
-	}
-}
-
-/*
- * For a node that nothing waits for, OP_FENCED changes nothing in the state. It has no ring, so it would also stop a node that
- * was rebooted and has used mirrors since. So it is only repeated by a daemon that would have seen that.
- */
-void fenced_tell_joiner(struct engine *engine)
-{
-	const struct nodelist seen = nodes_list(&engine->nodes, NODE_SEEN_FENCED, NODE_UNFENCED);
-
-	fenced_tell(engine);
-	if (!node_some_cannot_read(engine, OP_WAS_FENCED))
-		return;
-	for (uint32_t i = 0; i < seen.count; i++) {
-		uint32_t node = seen.nodes[i];
-
-		if (membership_is_member(engine->membership, node) &&
-		    !replica_is_present(engine->replica, node) &&
-		    !replica_awaits_fencing(engine->replica, node))
-			node_send(engine, NULL, &(struct wire_op){.kind = OP_FENCED, .node = node});
 	}
 }
 

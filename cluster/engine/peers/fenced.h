@@ -35,10 +35,8 @@ void fenced_lost_track(struct engine *engine);
 struct fencings fenced_list(const struct engine *engine);
 /* SAVED_FENCINGS of an earlier daemon. */
 void fenced_recall(struct engine *engine, const struct saved *saved);
-/* This daemon has got the state. */
+/* This daemon has got the state, or another daemon is about to get it from this one. */
 void fenced_tell(struct engine *engine);
-/* Another daemon is about to get the state from this one. */
-void fenced_tell_joiner(struct engine *engine);
 /*
  * This node has got quorum back with nodes whose daemons it has not heard yet. They may know that it was fenced, so the state
  * that it has founded must stay unproven.

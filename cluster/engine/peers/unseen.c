@@ -61,7 +61,8 @@ static void suspect(struct engine *engine, const char *uuid, const struct nodeli
 			    "%s: %s node %u, whose clogd has not reported: it may still be writing",
 			    node_log_name(uuid), why, node);
 		nodelist_add(&unseen, node);
-		if (!node_some_cannot_read(engine, OP_UNSEEN))
+		/* Without Corosync the operation is lost. */
+		if (membership_is_member(engine->membership, engine->settings.node))
 			(void)nodes_set(&engine->nodes, node, NODE_SUSPECTED);
 	}
 	if (unseen.count == 0)

@@ -42,13 +42,10 @@ struct ballot {
 	struct disk_set disks;    /* what the record is to have */
 };
 
-/* What became of the last proposal of this node for a mirror. */
+/* What became of this node's last proposals for a mirror. A command polls for its result, and the daemon may propose meanwhile. */
 struct outcome {
 	char uuid[ULOG_UUID_SIZE];
-	struct proposal_status status;
-	bool is_automatic;
-	/* Of the last command before that proposal: the command polls, and the daemon may propose in between. */
-	struct proposal_status earlier;
+	struct proposal_status of_command, of_daemon;
 };
 
 struct proposals {
@@ -99,9 +96,24 @@ static struct ballot *find_open(const struct engine *engine, const char *uuid, u
 		       : NULL;
 }
 
-static struct outcome *find_outcome(const struct engine *engine, const char *uuid)
+/* NULL: that is not one of this node's last proposals. */
+static struct proposal_status *find_outcome(const struct engine *engine, const char *uuid,
+					    uint64_t serial)
 {
-	return mirror_find(engine, uuid)->outcome;
+	struct outcome *outcome = mirror_find(engine, uuid)->outcome;
+
+	if (outcome && serial && outcome->of_command.serial == serial)
+		return &outcome->of_command;
+	return outcome && serial && outcome->of_daemon.serial == serial ? &outcome->of_daemon
+									: NULL;
+}
+
+/* The proposal of this node that is not decided yet, of which there is one at most; or NULL. */
+static struct proposal_status *find_undecided(struct outcome *outcome)
+{
+	if (outcome && outcome->of_command.state == PROPOSAL_VOTING)
+		return &outcome->of_command;
+	return outcome && outcome->of_daemon.state == PROPOSAL_VOTING ? &outcome->of_daemon : NULL;
 }
 
 static bool redefines(const struct ballot *ballot)
@@ -156,18 +168,12 @@ static void check_members(const struct engine *engine, struct proposal_status *s
 static void check_cluster(const struct engine *engine, const char *uuid,
 			  struct proposal_status *status)
 {
-	const struct outcome *last = find_outcome(engine, uuid);
-
 	if (engine->quorum == QUORUM_NO)
 		refuse(status, 0, (struct objection){.reason = "this node has no quorum"});
 	if (node_is_frozen(engine) || membership_is_in_exchange(engine->membership))
 		refuse_for_now(status, "nodes are just joining or leaving");
-	if (!node_all_read(engine, OP_PROPOSAL))
-		refuse(status,
-		       membership_find_unable(engine->membership, wire_capability(OP_PROPOSAL)),
-		       (struct objection){.reason = "it runs an older clogd: upgrade it first"});
 	check_members(engine, status);
-	if (find_open(engine, uuid, 0) || (last && last->status.state == PROPOSAL_VOTING))
+	if (find_open(engine, uuid, 0) || find_undecided(mirror_find(engine, uuid)->outcome))
 		refuse_for_now(status, "another command is at work on the mirror");
 }
 
@@ -190,17 +196,14 @@ static void check_bad_sectors(struct engine *engine, const char *uuid,
 static void keep_outcome(struct engine *engine, const char *uuid, bool is_automatic,
 			 const struct proposal_status *status)
 {
-	struct outcome *outcome = find_outcome(engine, uuid);
+	struct outcome *outcome = mirror_find(engine, uuid)->outcome;
 
 	if (!outcome) {
 		outcome = memory_new(1, sizeof(*outcome));
 		ulog_uuid_copy(outcome->uuid, uuid);
 		mirror_need(engine, outcome->uuid)->outcome = outcome;
 	}
-	if (!outcome->is_automatic)
-		outcome->earlier = outcome->status;
-	outcome->is_automatic = is_automatic;
-	outcome->status = *status;
+	*(is_automatic ? &outcome->of_daemon : &outcome->of_command) = *status;
 }
 
 void proposals_propose(struct engine *engine, const char *uuid, const struct proposal *proposal,
@@ -235,16 +238,11 @@ void proposals_propose(struct engine *engine, const char *uuid, const struct pro
 void proposals_status(const struct engine *engine, const char *uuid, uint64_t serial,
 		      struct proposal_status *status)
 {
-	const struct outcome *outcome = find_outcome(engine, uuid);
+	const struct proposal_status *outcome = find_outcome(engine, uuid, serial);
 	const struct ballot *ballot = find_open(engine, uuid, serial);
 
-	*status = (struct proposal_status){.state = PROPOSAL_NONE};
-	if (outcome && serial && outcome->earlier.serial == serial)
-		*status = outcome->earlier;
-	if (!outcome || outcome->status.serial != serial)
-		return;
-	*status = outcome->status;
-	if (ballot)
+	*status = outcome ? *outcome : (struct proposal_status){.state = PROPOSAL_NONE};
+	if (outcome && ballot)
 		status->waiting = ballot->status.waiting;
 }
 
@@ -252,10 +250,10 @@ void proposals_status(const struct engine *engine, const char *uuid, uint64_t se
 static void report_outcome(struct engine *engine, const char *uuid,
 			   const struct proposal_status *status)
 {
-	struct outcome *outcome = find_outcome(engine, uuid);
+	struct proposal_status *outcome = find_outcome(engine, uuid, status->serial);
 
-	if (outcome && outcome->status.serial == status->serial)
-		outcome->status = *status;
+	if (outcome)
+		*outcome = *status;
 }
 
 /* --- voting --- */
@@ -297,7 +295,7 @@ static void vote(struct engine *engine, const struct ballot *ballot)
 		!redefines(ballot) || (own && own->holds) || livetable_luid(engine, ballot->uuid);
 	struct objection objection = {0};
 
-	if (node_is_frozen(engine) || !node_all_read(engine, OP_PROPOSAL))
+	if (node_is_frozen(engine) || !membership_is_settled(engine->membership))
 		objection = (struct objection){.reason = MEMBERS_CHANGED, .is_transient = true};
 	if (!objection.reason && redefines(ballot))
 		objection = check_base(engine, ballot);
@@ -469,8 +467,8 @@ void proposals_cancel_all(struct engine *engine)
 	struct ballot *ballot;
 
 	FOR_EACH_PART(engine, outcome, outcome)
-		if (outcome->status.state == PROPOSAL_VOTING)
-			refuse_for_now(&outcome->status, MEMBERS_CHANGED);
+		if (find_undecided(outcome))
+			refuse_for_now(find_undecided(outcome), MEMBERS_CHANGED);
 	FOR_EACH_PART(engine, ballot, ballot) {
 		if (!redefines(ballot) || ballot->status.state == PROPOSAL_REFUSED) {
 			free_ballot(engine, ballot);

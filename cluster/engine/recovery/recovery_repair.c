@@ -36,12 +36,10 @@ static enum repair_helper choose_helper(const struct engine *engine, const struc
 {
 	const struct regionlog_node *own = locallog_own_node(engine, log);
 
-	if (!engine->ports.repair_region || !own)
+	if (!own)
 		return HELPER_NONE;
-	/* Daemons that take proposals are recent enough to let their MARKs wait. */
 	if (recovery_was_copying(log, region) && regionset_contains(own->working, region) &&
-	    legs_are_complete(engine, log->uuid, log->active->args.devices_id) &&
-	    node_all_read(engine, OP_PROPOSAL))
+	    legs_are_complete(engine, log->uuid, log->active->args.devices_id))
 		return HELPER_COPIES;
 	/* Other nodes wait for this one, but it is not known to have the region to itself. */
 	if (log->active->reconnect && (own->opaque || recovery_was_copying(log, region)) &&
@@ -70,8 +68,7 @@ enum repair_verdict recovery_repair(struct engine *engine, struct locallog *log,
 
 bool recovery_repairs_sectors(const struct engine *engine, const struct locallog *log)
 {
-	return log->active && legs_are_complete(engine, log->uuid, log->active->args.devices_id) &&
-	       membership_capabilities(engine->membership) & WIRE_REPAIRS_SECTORS;
+	return log->active && legs_are_complete(engine, log->uuid, log->active->args.devices_id);
 }
 
 bool recovery_awaits_repair(const struct locallog *log, const struct ulog_request *request)
@@ -131,8 +128,8 @@ void recovery_examine_failed(struct engine *engine, struct locallog *log)
 	struct repair_state *repair = &log->recovery->repair;
 	uint64_t region = first_failed(locallog_state(engine, log));
 
-	if (!engine->ports.repair_region || region == REGION_NONE ||
-	    (repair->is_examined && region == repair->region) || repair->helper != HELPER_NONE ||
+	if (region == REGION_NONE || (repair->is_examined && region == repair->region) ||
+	    repair->helper != HELPER_NONE ||
 	    !legs_are_being_filled(engine, log->uuid, &log->active->args) ||
 	    legs_are_failing(engine, log->uuid) || pending_has(log, WAIT_STATE))
 		return;

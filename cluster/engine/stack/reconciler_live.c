@@ -45,7 +45,7 @@ bool reconciler_reads_go_on(const struct engine *engine, const char *uuid)
 {
 	const struct mirror_record *record = legs_find_record(engine, uuid);
 
-	/* Older daemons have not saved the kind of the table. */
+	/* The note of the table's kind is missing if /run was full. */
 	return record &&
 	       (livetable_is_labelled(engine, uuid) || label_is_on_disks(&record->disks)) &&
 	       !reconciler_has_stopped_reads(engine, uuid);

@@ -99,24 +99,18 @@ static bool log_shows_writers(const struct engine *engine, const struct locallog
 				      : header != HEADER_UNKNOWN;
 }
 
-/* The write maps lack what is written without them: with the log in memory, or beside an older daemon. */
+/* The write maps lack what is written while the log is in memory. */
 static void bring_map(struct engine *engine, const struct locallog *log, struct table_legs legs,
 		      struct wire_op *op)
 {
-	const char *why_not = NULL;
-
 	if (!op->attach.unwritten)
 		return;
-	if (!node_all_read(engine, OP_ATTACH_MAP))
-		why_not = "a node runs an older clogd";
-	else if (legs.log_was_in_memory ||
-		 legs_log_is_in_doubt(engine, log->uuid, op->attach.devices_id))
-		why_not = "its log has missed writes";
-	if (!why_not) {
+	if (!legs.log_was_in_memory &&
+	    !legs_log_is_in_doubt(engine, log->uuid, op->attach.devices_id)) {
 		op->kind = OP_ATTACH_MAP;
 		return;
 	}
-	logdisk_report_map_lost(engine, log->uuid, why_not);
+	logdisk_report_map_lost(engine, log->uuid, "its log has missed writes");
 	regionset_free(op->attach.unwritten);
 	op->attach.unwritten = NULL;
 }

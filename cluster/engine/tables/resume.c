@@ -291,7 +291,7 @@ static void attached_again(struct engine *engine, struct locallog *log,
 
 /*
  * A kernel that was given an error for a mark no longer says which writes miss a leg, and holds new ones until it has another
- * table. A daemon of an older release saves no note of that, so a log that has failed counts too.
+ * table. The last daemon may have been unable to save its note of that, so a log that has failed counts too.
  */
 static void follow_earlier_error(struct engine *engine, struct locallog *log,
 				 struct instance *instance, const struct regionlog *state)

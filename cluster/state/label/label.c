@@ -60,11 +60,6 @@ bool label_has_log_on_legs(const struct disk_set *disks)
 	return label_is_stand_in(disk_set_id_at(disks, LEGS_LOG_PLACE, LABEL_ID_PREFIX));
 }
 
-bool label_is_log_of(const char *id, const char *disk_id)
-{
-	return label_is_id(id) && id[ID_LENGTH] && strncmp(id, disk_id, ID_LENGTH) == 0;
-}
-
 /* --- sizes --- */
 
 void label_lay_out(uint64_t size_sectors, uint32_t region_size_sectors, struct label_header *header)

@@ -113,16 +113,13 @@ bool label_is_id(const char *id);
 bool label_is_on_disks(const struct disk_set *disks);
 /*
  * The log of a labelled mirror is on all its legs, and the place of its log device has a stand-in: the log area of a disk that
- * does not exist, which fails all I/O. Older versions, which keep the log on one leg, take that for a log device that has failed.
- * So they never write under a device-set number whose log they do not keep.
+ * does not exist, which fails all I/O. Labels and live tables name it, so it is part of the format.
  */
 void label_make_stand_in(const char *uuid, char id[DISK_ID_SIZE]);
 bool label_is_stand_in(const char *id);
 bool label_has_log_on_legs(const struct disk_set *disks);
 /* The legs that have a label, as PLACE_BIT(). */
 uint16_t label_labelled_legs(const struct disk_set *set);
-/* Whether `id` is the identity of the log area on the disk `disk_id`, where an older version has put the whole log. */
-bool label_is_log_of(const char *id, const char *disk_id);
 
 /* Sets the three sizes, with room for the log of a mirror that is many times as large. */
 void label_lay_out(uint64_t size_sectors, uint32_t region_size_sectors,
@@ -150,7 +147,7 @@ bool label_record_is_overtaken(const struct label_record *record, const uint8_t 
 void label_decode(const uint8_t *bytes, struct label *label);
 /*
  * After label_decode() has found the label damaged: takes the header from its backup, if the ring has a record of that mirror.
- * Older versions leave the backup behind when they erase a label, so alone it means nothing.
+ * Version 0.2.0 has left the backup behind when it erased a label, so alone it means nothing.
  */
 void label_add_backup(const uint8_t *bytes, const uint8_t *backup, struct label *label);
 /* After label_decode(): adds what the first block of the log area shows. */
@@ -159,7 +156,7 @@ void label_add_log(const uint8_t *block, struct label *label);
 bool label_has_magic(const uint8_t *block);
 /*
  * After label_decode(): adds the records of the ring's copy, which has LABEL_RING_BYTES. Each record is written to the copy first.
- * So a copy that is behind the ring has missed a write, for example of an older clogd, and cannot stand in for unreadable blocks
+ * So a copy that is behind the ring has missed a write, for example of version 0.2.0, and cannot stand in for unreadable blocks
  * of the ring: then the result is false.
  */
 bool label_add_copy(const uint8_t *copy, struct label *label);

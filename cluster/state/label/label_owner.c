@@ -22,7 +22,7 @@ enum label_owner label_find_owner(const struct label_record *record,
 		return LABEL_OWN;
 	if (!all_fit)
 		return LABEL_OTHER_DEVICE;
-	/* Older versions do not write that option. */
+	/* Labels that version 0.2.0 has written lack that option. */
 	if (label_find_key(record, LABEL_NODES_KEY, nodes) &&
 	    strcmp(nodes + strlen(LABEL_NODES_KEY "="), cluster->nodes) != 0)
 		return LABEL_OTHER_NODES;

@@ -170,11 +170,9 @@ bool label_is_clone(const struct label_header *header, const char *hardware_id)
 
 bool label_has_lost_log(const struct label_record *record, const struct label *label)
 {
-	const char *log = record->members[LEGS_LOG_PLACE].id;
-
 	return label->has_blank_log && !legs_log_lacks_marks(&record->entry) &&
 	       calls_complete(record, label->header.id) &&
-	       (label_is_stand_in(log) || label_is_log_of(log, label->header.id));
+	       label_is_stand_in(record->members[LEGS_LOG_PLACE].id);
 }
 
 uint16_t label_find_erased_log(const struct label_record *newest, const struct label_group *group)
@@ -182,6 +180,9 @@ uint16_t label_find_erased_log(const struct label_record *newest, const struct l
 	uint16_t complete = label_places(newest, group, LABEL_COMPLETE);
 	uint16_t erased = 0;
 
+	/* A leg may get its first copy of the log with a layout that no node has used yet. */
+	if (!legs_entry_was_used(&newest->entry))
+		return 0;
 	for (size_t i = 0; i < group->count; i++)
 		if (label_has_lost_log(newest, group->labels[i]))
 			erased |= PLACE_BIT(

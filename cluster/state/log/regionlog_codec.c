@@ -19,7 +19,7 @@ enum {
 	NODE_FLAGS = 127
 };
 
-/* Beside the type, so that an older daemon rejects the snapshot, and asks for another one. */
+/* In the same byte as the type. */
 #define HAS_SLOTS 128U
 #define HAS_MAP   64U
 

@@ -68,7 +68,7 @@ static enum record_result change_legs(struct draft *draft, const struct mirror_r
 	carry_over(&next->entry, present, change);
 	next->entry.readd &= (uint16_t)~legs_places_in_use(&change->layout);
 	next->entry.region_count = state ? state->region_count : 0;
-	/* The mirror has grown since this was decided. Older daemons do not say for which size they decided. */
+	/* The mirror has grown since this was decided. A change that drops absent disks at a start names no size. */
 	if (change->region_count && next->entry.region_count > change->region_count)
 		next->entry.only_first_leg_valid = true;
 	/* A layout that was agreed on and never used is unknown to the log device. */

@@ -321,7 +321,7 @@ static void replace_by_proposal(struct mirror_record *ours, const struct merge_i
 	ours->entry.region_count = theirs->state->region_count;
 }
 
-/* Older daemons follow the proposal, which adds one to their epoch. */
+/* A daemon without a record follows the proposal, and must then take our record for the later. */
 static void overrule_proposal(struct mirror_record *ours, const struct merge_input *theirs)
 {
 	(void)theirs;

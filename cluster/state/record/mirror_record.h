@@ -87,11 +87,11 @@ struct mirror_shape record_table_shape(const struct record_table *table, const c
 
 /* Flags in a node's view (wire_legs.h), beside the places of legs and LEGS_LOG_PLACE. */
 #define LEGS_CANNOT_KEEP (1U << 14) /* that node cannot save the record */
-/* That node has to load a table, and cannot while the log device is in it. Older daemons ignore this. */
+/* That node has to load a table, and cannot while the log device is in it. */
 #define LEGS_LOG_BLOCKS (1U << 13)
-/* That node has found data on the spares that the mirror has taken (legs_spares.c). Older daemons ignore this too. */
+/* That node has found data on the spares that the mirror has taken (legs_spares.c). */
 #define LEGS_SPARES_SHOW_DATA (1U << 12)
-/* That node is about to start the mirror, and has no table yet. Older daemons ignore this too. */
+/* That node is about to start the mirror, and has no table yet. */
 #define LEGS_STARTING     (1U << 11)
 #define LEGS_PLACES(mask) ((mask) & ((1U << LEGS_MAX) - 1))
 

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-/* Older daemons take any value but 0 for a witness. */
+/* One byte says both: 0 is no witness, and 1 a witness that may have missed a change. */
 #define UP_TO_DATE_WITNESS 2
 
 void disks_message_free(struct disks_message *message)

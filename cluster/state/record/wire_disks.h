@@ -24,7 +24,7 @@ struct disks_message {
 	uint16_t places;     /* CHANGE, OFFER */
 	struct disk_list list;
 	bool is_witness;
-	bool is_up_to_date; /* a witness that cannot have missed a change; older daemons never say so */
+	bool is_up_to_date; /* a witness that cannot have missed a change */
 	struct nodelist nodes;
 };
 

@@ -118,8 +118,6 @@ static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wi
 		apply_work(log, origin, op);
 		break;
 	case OP_WANT:
-		if (!op->region_count)
-			regionlog_drop_map(log);
 		for (uint32_t i = 0; i < op->region_count; i++)
 			regionlog_want(log, op->regions[i]);
 		break;

@@ -64,9 +64,9 @@ static bool may_have_other_legs(const struct start_question *question)
 /* A table with `sync` declares its first leg to be the newest. One of a mirror in use gets the legs that are in use. */
 static bool needs_witnesses(const struct start_question *question)
 {
-	return question->cluster.checks_disks && question->table->sync != LOG_SYNC_FORCE &&
-	       may_have_other_legs(question) && !question->mirror.is_in_use &&
-	       !question->mirror.is_used_here && !do_labels_prove(question);
+	return question->table->sync != LOG_SYNC_FORCE && may_have_other_legs(question) &&
+	       !question->mirror.is_in_use && !question->mirror.is_used_here &&
+	       !do_labels_prove(question);
 }
 
 /* Labels that prove everything else cannot tell that all of them were rolled back. */
@@ -286,7 +286,7 @@ static const struct {
 		 "tell whether the legs were restored from a snapshot"},
 	[START_RULE_CANNOT_DROP] = {"cannot-drop", START_REFUSED, false,
 				    "a disk in use is missing, and cannot be taken out of use "
-				    "while a node has 'replace-legs = off' or an older clogd"},
+				    "while a node has 'replace-legs = off'"},
 	[START_RULE_LOG_MISSING] = {"log-missing", START_REFUSED, true,
 				    "a disk in use is missing, and no log device can be read"},
 	[START_RULE_DROP_ABSENT] = {"drop-absent", START_WAITS, false,

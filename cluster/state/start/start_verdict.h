@@ -64,7 +64,6 @@ struct start_question {
 	struct {
 		bool is_frozen;          /* this node has no quorum, or not the cluster's state */
 		bool lacks_backup_block; /* the node list is so long that the log has none for this node */
-		bool checks_disks; /* disks are known by their identities; else there are no witnesses either */
 		bool can_drop_disks; /* all members take failed disks out of use */
 		enum witness_verdict witnesses;
 		bool is_witness; /* this node */

@@ -70,9 +70,7 @@ void wire_hello_encode(const struct wire_hello *hello, struct bytes_buffer *buff
 	bytes_put_u64(buffer, hello->position);
 	bytes_put_u64(buffer, hello->exchange);
 	bytes_put_u8(buffer, hello->unasked);
-	/* Older daemons read no further. */
-	if (hello->capabilities)
-		bytes_put_u32(buffer, hello->capabilities);
+	bytes_put_u32(buffer, hello->capabilities);
 }
 
 int wire_hello_decode(struct bytes_reader *reader, struct wire_hello *hello)
@@ -88,6 +86,7 @@ int wire_hello_decode(struct bytes_reader *reader, struct wire_hello *hello)
 	hello->position = bytes_get_u64(reader);
 	hello->exchange = bytes_get_u64(reader);
 	hello->unasked = bytes_get_u8(reader) != 0;
+	/* The HELLO of version 0.1.0 ends here, and must be read so that its sender can be refused. */
 	hello->capabilities = bytes_left(reader) > 0 ? bytes_get_u32(reader) : 0;
 	/* A later version may add fields behind these. */
 	if (reader->failed || state > HELLO_LIVE || hello->version_min > hello->version_max)

@@ -37,10 +37,9 @@ enum wire_op_kind {
 		2, /* the node has no marks any more, and writes the log device until OP_DETACH */
 	OP_DETACH = 3,
 	OP_FORGET = 4,
-	OP_UPDATE = 5, /* marks and clears */
-	OP_WORK = 6,   /* regions that were copied or not, and how many more the node asks for */
-	OP_WANT =
-		7, /* the node waits to write regions that are out of sync; without any: regionlog_drop_map() */
+	OP_UPDATE = 5,  /* marks and clears */
+	OP_WORK = 6,    /* regions that were copied or not, and how many more the node asks for */
+	OP_WANT = 7,    /* the node waits to write regions that are out of sync */
 	OP_UNSYNC = 8,  /* writes of the node may have missed a leg */
 	OP_WRITTEN = 9, /* the log device holds everything up to a position */
 	OP_HEALTH = 10, /* the log device has failed, or works again */
@@ -105,10 +104,7 @@ enum wire_op_kind {
 };
 #define OP_KIND_MAX OP_FENCING_SETTING
 
-/*
- * What an UPDATE without regions says of a node's slot, in a field that older daemons ignore. It is no kind of its own because
- * it has to be ordered when such a daemon is a member: that one gets no snapshot while slots count.
- */
+/* What an UPDATE without regions says of a node's slot. */
 enum slot_news {
 	SLOT_NO_NEWS = 0,
 	SLOT_ENDED = 1, /* regionlog_end_slot() */
@@ -116,37 +112,30 @@ enum slot_news {
 };
 
 /*
- * A cluster is upgraded node by node. Every daemon reads the kinds up to
- * OP_KIND_BASE; each later one is an ability of its own, as is a new field of an
- * old kind, which therefore gets a new kind. Daemons say in HELLO what they are
- * able to, and membership_capabilities() is what all members have in common.
- * How to use a new kind:
+ * A cluster is upgraded node by node. Each kind of operation after OP_KIND_BASE is a capability with a bit of its own. A new field
+ * of an old kind therefore gets a new kind. Daemons name their capabilities in HELLO, and membership_capabilities() is what all
+ * members have in common. How to use a kind that the last release lacks:
  *
- *  - It is ordered only while all members have wire_capability(kind); node_send() sees
- *    to that. Be able to do without: an older daemon may join at any time.
- *  - What was sent while all were able, and is ordered after an older daemon came,
- *    is ordered before its snapshot: all who have the state apply it, and the older
- *    one is given the outcome. Only out of another partition can it reach an older
- *    daemon that has the state. There nobody applies it (wire_common_ops_bytes()), and
- *    its sender, whose state is replaced, says anew what its kernel holds.
- *  - It may lead only to states that the snapshot of an older daemon expresses, for
- *    such a one may join, and may serve others. What more a feature has to know is
- *    each node's own, and is said again by whoever knows it. (Slots are the exception:
- *    they end within a moment when an older daemon comes, and it waits for that. So do
- *    write maps.)
+ *  - It is ordered only while all members have wire_capability(kind); node_send() sees to that. Be able to do without: a daemon
+ *    of the last release may join at any time.
+ *  - What was sent before such a daemon came is ordered before its snapshot, so that daemon is given the outcome. Only out of
+ *    another partition can the operation reach such a daemon that has the state. There nobody applies it
+ *    (wire_common_ops_bytes()), and the sender, whose state is replaced, says anew what its kernel holds.
+ *  - It may lead only to states that the snapshot of the last release expresses. What more a feature has to know is each node's
+ *    own, and is said again by whoever knows it.
+ *
+ * A daemon with `replace-legs = off` says so by leaving out the capability for OP_LEGS.
  */
 #define OP_KIND_BASE OP_REPLACE
-/* The abilities of this daemon. Those that are not kinds of operations take bits from the highest down. */
-#define WIRE_CAPABILITIES ((uint32_t)((UINT64_C(1) << (OP_KIND_MAX - OP_KIND_BASE)) - 1))
-/* It repairs a region that its kernel could not copy, rather than giving up the first leg (state/log/repair.h). */
-#define WIRE_REPAIRS_SECTORS (UINT32_C(1) << 31)
-/* It keeps the log of a labelled mirror on all legs (state/label/label.h). */
-#define WIRE_LOGS_ON_LEGS (UINT32_C(1) << 30)
-/* The ability that a daemon needs to read this kind; 0: none. */
+/* What version 1.0 always sends: OP_DEVICES to OP_ATTACH_MAP, and the two highest bits. A daemon that lacks any is refused. */
+#define WIRE_REQUIRED_CAPABILITIES UINT32_C(0xc00ffffe)
+#define WIRE_CAPABILITIES \
+	(WIRE_REQUIRED_CAPABILITIES | ((UINT32_C(1) << (OP_KIND_MAX - OP_KIND_BASE)) - 1))
+/* The capability that a daemon needs to read this kind; 0: none. */
 uint32_t wire_capability(uint8_t kind);
 /*
- * The size in bytes of the operations up to the first one that needs an ability beyond `capabilities`. Nobody applies
- * that one and those behind it, because an older daemon drops them too.
+ * The size in bytes of the operations up to the first one that needs more than `capabilities`. Nobody applies that operation
+ * and those behind it, because a daemon that cannot read it drops them too.
  */
 size_t wire_common_ops_bytes(const void *bytes, size_t size, uint32_t capabilities);
 
@@ -219,7 +208,7 @@ struct wire_hello {
 	uint64_t
 		exchange; /* the state exchange that this answers; with `unasked`, the last one that was decided */
 	bool unasked; /* sent because the sender's state has changed, not for a state exchange */
-	uint32_t capabilities; /* its WIRE_CAPABILITIES; 0: none, or it does not say */
+	uint32_t capabilities; /* its WIRE_CAPABILITIES */
 };
 void wire_hello_encode(const struct wire_hello *hello, struct bytes_buffer *buffer);
 /* Each wire_*_decode() reads the body after wire_open(); 0 or -EBADMSG. */

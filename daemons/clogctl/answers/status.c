@@ -112,6 +112,7 @@ static void parse_node(struct json_object *object, struct node_status *node)
 		.hold_ms = json_number(settings, "hold_ms"),
 		.fencing = json_flag(settings, "fencing"),
 		.fencing_kept_on_by = parse_ids(json_member(object, "fencing_kept_on_by")),
+		.too_old = parse_ids(json_member(object, "too_old")),
 		.counters = parse_counters(json_member(object, "counters")),
 	};
 }
@@ -336,6 +337,7 @@ void status_free(struct status *status)
 	free(status->node.other_half.ids);
 	free(status->node.unfenced.ids);
 	free(status->node.fencing_kept_on_by.ids);
+	free(status->node.too_old.ids);
 	free(status->node.attempts);
 	free(status->node.missing);
 	free(status->node.counters.entries);

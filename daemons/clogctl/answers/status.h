@@ -196,6 +196,7 @@ struct node_status {
 	uint64_t hold_ms;
 	bool fencing;
 	struct id_list fencing_kept_on_by; /* empty unless this node has `fencing = off` */
+	struct id_list too_old;            /* their daemons are older than 1.0, and are refused */
 	bool lacks_io_uring;
 	struct counter_list counters;
 };

@@ -14,7 +14,7 @@
 #define READ_MS        30000
 #define ERASED_SECTORS 2048 /* of the data, by label_disk_format() */
 
-/* The first bytes of the blocks in which the commands of earlier releases waited for each other. */
+/* The first bytes of the blocks in which the commands of version 0.2.0 waited for each other. Disks keep them. */
 #define OFFER_MAGIC "gl-dgolc"
 
 static bool is_own_mark(const uint8_t *block)

@@ -351,6 +351,17 @@ static void say_unfenced(const struct node_status *node, struct trouble *trouble
 		    nodes, node->unfenced.ids[0]);
 }
 
+static void say_too_old(const struct node_status *node, struct trouble *trouble)
+{
+	char nodes[280] = "";
+
+	text_nodes(nodes, sizeof(nodes), &node->too_old);
+	text_append(
+		trouble->text, sizeof(trouble->text),
+		"clogd on %s is older than 1.0, and is refused: stop clogd there, and upgrade it",
+		nodes);
+}
+
 static void say_kernel(const struct node_status *node, struct trouble *trouble)
 {
 	text_append(trouble->text, sizeof(trouble->text),
@@ -377,6 +388,7 @@ size_t node_troubles(const struct status *status, struct trouble *troubles)
 		{node->quorate && !node->joined && node->uptime_seconds >= WAIT_LONG_S,
 		 SEVERITY_WARNING, say_not_joined, false},
 		{node->quorate && node->unfenced.count, for_mirrors, say_unfenced, false},
+		{node->too_old.count, SEVERITY_WARNING, say_too_old, false},
 		{node->kernel_may_crash, for_mirrors, say_kernel, false},
 	};
 	size_t count = 0;

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cluster/state/label/auto_repair.h"
+#include "cluster/state/record/redefine.h"
 #include "daemons/shared/labels/label_member.h"
 
 bool redefine_label_read(const struct defined_mirror *mirror, const char *path, struct label *label)
@@ -31,21 +31,27 @@ enum disk_relation redefine_label_relation(const struct defined_mirror *mirror, 
 	return RELATION_STRAY;
 }
 
+/* A spare has no copy of the log while it is not in use. */
+static bool has_labelled_leg(const struct disk_set *disks, const struct redefinition *redefinition)
+{
+	uint16_t labelled = label_labelled_legs(disks);
+
+	for (uint8_t place = 0; place < redefinition->shape.count - redefinition->shape.spares;
+	     place++)
+		if (redefinition->sources[place] == DISK_IS_NEW ||
+		    labelled & PLACE_BIT(redefinition->sources[place]))
+			return true;
+	return false;
+}
+
 bool redefine_label_keep_log(const struct defined_mirror *mirror, struct redefine_plan *plan)
 {
-	const char *log = disk_set_id_at(&mirror->set, LEGS_LOG_PLACE, LABEL_ID_PREFIX);
-	struct redefinition *redefinition = &plan->redefinition;
-	bool needs_room =
-		label_is_stand_in(log) || (redefinition_new_places(redefinition) & LEGS_LOG_BIT &&
-					   !plan->paths[LEGS_LOG_PLACE]);
+	const struct redefinition *redefinition = &plan->redefinition;
+	bool needs_room = label_has_log_on_legs(&mirror->set) ||
+			  (redefinition_new_places(redefinition) & LEGS_LOG_BIT &&
+			   !plan->paths[LEGS_LOG_PLACE]);
 
-	for (uint8_t place = 0; place < mirror->shape.count; place++)
-		if (!memchr(redefinition->sources, place, DISK_PLACES) &&
-		    label_is_log_of(log, disk_set_id_at(&mirror->set, place, LABEL_ID_PREFIX))) {
-			redefinition->sources[LEGS_LOG_PLACE] = DISK_IS_NEW;
-			needs_room = true;
-		}
-	return !needs_room || auto_repair_has_room_for_log(&mirror->set, redefinition) ||
+	return !needs_room || has_labelled_leg(&mirror->set, redefinition) ||
 	       redefine_plan_refuse(plan, "no leg of the mirror would have a label, and so room "
 					  "for the log: add one first");
 }

@@ -147,7 +147,8 @@ static struct json_object *make_node(const struct status_sources *sources)
 	json_add_string(node, "version", sources->version);
 	json_add_number(node, "protocol", status.protocol);
 	json_add_bool(node, "quorate", status.quorate);
-	json_add_bool(node, "logs_on_legs", status.keeps_logs_on_legs);
+	/* Without it, the clogctl of version 1.0 creates mirrors with their log on one leg. */
+	json_add_bool(node, "logs_on_legs", true);
 	json_add_bool(node, "joined", status.joined);
 	json_add_ids(node, "members", status.members, status.member_count);
 	json_add_ids(node, "rivals", status.other_half.nodes, status.other_half.count);
@@ -174,6 +175,8 @@ static struct json_object *make_node(const struct status_sources *sources)
 	if (status.settings && !status.settings->fencing && status.fencing_on.count > 0)
 		json_add_ids(node, "fencing_kept_on_by", status.fencing_on.nodes,
 			     status.fencing_on.count);
+	if (status.too_old.count > 0)
+		json_add_ids(node, "too_old", status.too_old.nodes, status.too_old.count);
 	counters = make_counters(status.counters, status.counter_count);
 	if (sources->netlink)
 		add_netlink(counters, sources->netlink);

@@ -88,7 +88,7 @@ struct helper_legs {
 
 /* UUID SERIAL PROPOSAL (proposal_line.h). Prepares for the proposal, and answers with a vote. */
 #define HELPER_VOTE "prepare"
-/* UUID 0|1, for engine_should_spread_log(). Finds out which change clogd has to propose, and answers with a helper_auto_repair. */
+/* UUID. Finds out which change clogd has to propose, and answers with a helper_auto_repair. */
 #define HELPER_AUTO_REPAIR "auto-repair"
 /* UUID TASK, with the members of struct repair_task joined by colons. Answers with a repair_result. */
 #define HELPER_REPAIR "legs-repair"

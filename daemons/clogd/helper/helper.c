@@ -37,7 +37,7 @@ static const struct {
 	{HELPER_USE, 3, 3, legs_child_act},
 	{HELPER_ADVANCE, 3, 3, legs_child_act},
 	{HELPER_VOTE, 3, 3, prepare_vote},
-	{HELPER_AUTO_REPAIR, 2, 2, legs_child_auto_repair},
+	{HELPER_AUTO_REPAIR, 1, 1, legs_child_auto_repair},
 	{HELPER_REPAIR, 2, 2, legs_child_repair},
 	{HELPER_HANG_SURVEY, 1, 1, hang_child_survey},
 	{HELPER_HANG_RELEASE, 1, 1, hang_child_release},

@@ -11,6 +11,8 @@
 
 /* The exit status of a daemon whose node was fenced, and has not been rebooted. */
 #define RUNTIME_EXIT_FENCED 3
+/* That of a daemon that has found the cluster's state with a daemon older than 1.0. */
+#define RUNTIME_EXIT_TOO_OLD 4
 
 /* Runs until it is told to stop. Returns the exit status. */
 int runtime_run(const struct options *options);

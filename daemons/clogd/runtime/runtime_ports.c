@@ -137,6 +137,14 @@ static void port_fenced(void *context)
 	runtime_end_loop(runtime, RUNTIME_EXIT_FENCED);
 }
 
+static void port_leave(void *context)
+{
+	struct runtime *runtime = context;
+
+	runtime->again = false;
+	runtime_end_loop(runtime, RUNTIME_EXIT_TOO_OLD);
+}
+
 static bool port_has_old_writes(void *context)
 {
 	return blockio_has_old_writes(((struct runtime *)context)->blockio);
@@ -175,6 +183,7 @@ void runtime_ports_init(struct runtime *runtime, struct engine_ports *ports)
 		.watched = port_watched,
 		.save = saved_link_save,
 		.fenced = port_fenced,
+		.leave = port_leave,
 		.prepare = proposals_prepare,
 		.guard_reconnect = port_guard_reconnect,
 		.has_old_writes = port_has_old_writes,

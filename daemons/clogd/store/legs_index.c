@@ -57,7 +57,7 @@ static bool read_names(struct legs_index *index, FILE *file, const char *directo
 	return !ferror(file) && ftell(file) > 0;
 }
 
-/* An older daemon lists nothing, and a crash may come between a file and its entry. */
+/* Version 0.2.0 has stored records without an index, and a crash may come between a file and its entry. */
 static void add_unlisted(struct legs_index *index, const char *directory)
 {
 	DIR *files = opendir(directory);

@@ -65,7 +65,7 @@ enum disk_log {
 	DISK_LOG_OWN,
 	DISK_LOG_OTHERS, /* another mirror's, or one that does not say whose it is */
 };
-/* `block`: the first 512 bytes. `devices_id`: of the administrator's table; older daemons said no more than that. */
+/* `block`: the first 512 bytes. `devices_id`: of the administrator's table; a log of version 0.1.0 says no more than that. */
 enum disk_log disk_content_log(const uint8_t *block, const char *uuid, uint32_t devices_id);
 
 #endif

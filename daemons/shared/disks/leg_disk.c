@@ -146,9 +146,8 @@ bool leg_disk_read(const char *line, struct leg_disk *disk)
 	int replaced;
 
 	*disk = (struct leg_disk){0};
-	/* Older daemons end the line after the id. */
 	if (sscanf(line, "%23s %" SCNu64 " %d %159s %" SCNx64 " %" SCNx64, disk->device,
-		   &disk->sequence, &replaced, disk->id, &disk->digest, &disk->mirror) < 4)
+		   &disk->sequence, &replaced, disk->id, &disk->digest, &disk->mirror) != 6)
 		return false;
 	disk->replaced = replaced != 0;
 	if (strcmp(disk->id, NO_ID) == 0)

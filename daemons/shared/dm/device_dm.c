@@ -354,7 +354,7 @@ int device_dm_suspend(const struct device_entry *entry)
 	return dm_call_suspend(new_task(DM_DEVICE_SUSPEND, entry));
 }
 
-/* By its name: the devices that a daemon of version 0.2.0 has made have no UUID. */
+/* One of the lower devices of a mirror that is split. */
 static bool is_internal(const struct device_entry *entry)
 {
 	struct device_state state;

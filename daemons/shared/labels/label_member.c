@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/text_append.h"
 #include "daemons/shared/disks/disk_id.h"
 #include "daemons/shared/disks/disk_name.h"
 #include "daemons/shared/dm/dm.h"
@@ -26,29 +25,10 @@ bool label_mirror_is_labelled(const char *uuid)
 
 /* --- names --- */
 
-struct id {
-	char text[DISK_ID_SIZE];
-};
-
+/* The stand-in for the log device. */
 static bool is_log(const char *id)
 {
 	return strchr(id, '/');
-}
-
-static struct id disk_of(const char *id)
-{
-	struct id disk;
-
-	(void)snprintf(disk.text, sizeof(disk.text), "%.*s", (int)strcspn(id, "/"), id);
-	return disk;
-}
-
-static struct id log_of(const char *id)
-{
-	struct id log = disk_of(id);
-
-	text_append(log.text, sizeof(log.text), LABEL_LOG_SUFFIX);
-	return log;
 }
 
 static bool make_name(const char *mirror, const char *id, char name[DEVICE_NAME_SIZE])
@@ -87,10 +67,10 @@ static struct dm_table make_table(const char *id, const struct label_disk *disk)
 	const struct label_header *header = disk ? &disk->label.header : NULL;
 	uint64_t offset;
 
-	if (!header || disk->sectors <= header->data_offset_bytes / 512)
+	if (is_log(id) || !header || disk->sectors <= header->data_offset_bytes / 512)
 		return (struct dm_table){.type = "error", .length_sectors = LEGS_NOTHING_SECTORS};
-	offset = (is_log(id) ? header->log_offset_bytes : header->data_offset_bytes) / 512;
-	table.length_sectors = is_log(id) ? header->log_bytes / 512 : disk->sectors - offset;
+	offset = header->data_offset_bytes / 512;
+	table.length_sectors = disk->sectors - offset;
 	(void)snprintf(table.parameters, sizeof(table.parameters), "%s %" PRIu64, disk->number,
 		       offset);
 	return table;
@@ -133,7 +113,7 @@ int label_member_map(const char *name, const char *id, const struct label_disk *
 	return error ? error : load(own_name, id, disk, device);
 }
 
-static int remap(const char *id, const struct label_disk *disk)
+int label_member_remap(const char *id, const struct label_disk *disk)
 {
 	char device[DISK_NUMBER_SIZE];
 	char name[DEVICE_NAME_SIZE];
@@ -144,18 +124,11 @@ static int remap(const char *id, const struct label_disk *disk)
 	return load(name, id, disk, device);
 }
 
-int label_member_remap(const char *id, const struct label_disk *disk)
-{
-	int error = remap(log_of(id).text, disk);
-
-	return error ? error : remap(disk_of(id).text, disk);
-}
-
 int label_member_extent(const char *id, char disk[DISK_NUMBER_SIZE], uint64_t *offset_sectors)
 {
 	char name[DEVICE_NAME_SIZE];
 	struct dm_table table;
-	int error = find_device(disk_of(id).text, name);
+	int error = find_device(id, name);
 
 	*disk = '\0';
 	if (error)
@@ -185,7 +158,7 @@ static int read_member(const char *id, const char *number, struct label_disk *di
 	label_disk_read(disk, 1, LABEL_DISK_PATIENT_MS);
 	if (disk->error)
 		return disk->error;
-	return label_disk_is(disk, disk_of(id).text) ? 0 : -ESTALE;
+	return label_disk_is(disk, id) ? 0 : -ESTALE;
 }
 
 int label_member_attach(const char *uuid, const char *id, const char *disk,
@@ -195,7 +168,7 @@ int label_member_attach(const char *uuid, const char *id, const char *disk,
 	struct label_disk member;
 	int error;
 
-	if (label_is_stand_in(id))
+	if (is_log(id))
 		return label_file_load(uuid, &record)
 			       ? label_member_map(record.name, id, NULL, device)
 			       : -ENODATA;
@@ -205,7 +178,7 @@ int label_member_attach(const char *uuid, const char *id, const char *disk,
 	return error ? error : label_member_map(member.label.header.name, id, &member, device);
 }
 
-static int detach(const char *id)
+int label_member_detach(const char *id)
 {
 	char name[DEVICE_NAME_SIZE];
 	int error = find_device(id, name);
@@ -213,13 +186,6 @@ static int detach(const char *id)
 	if (!error)
 		error = dm_table_remove(name);
 	return error == -ENXIO ? 0 : error;
-}
-
-int label_member_detach(const char *id)
-{
-	int error = detach(log_of(id).text);
-
-	return error || is_log(id) ? error : detach(id);
 }
 
 /* The name must be the one that the device's own identity gives, or it may be somebody else's. */

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The devices through which a mirror uses its labelled disks: NAME-disk-XXXXXXXX maps the data of one. NAME-log-XXXXXXXX is the
- * stand-in for the log device (label.h), or the log area of the leg on which an older version has put the log. Their identities
- * (disk_set.h) are those of the label, so to the rest of clogd they are disks like any other.
- * While the disk is absent its devices stay, and fail all I/O.
+ * stand-in for the log device (label.h). Their identities (disk_set.h) are those of the label, so to the rest of clogd they are
+ * disks like any other. While a disk is absent its device stays, and fails all I/O.
  *
- * `uuid`: of a mirror that label_file.h knows. `id`: of a disk, or of its log area. Disks and devices are MAJOR:MINOR. Errors
+ * `uuid`: of a mirror that label_file.h knows. `id`: of a disk, or of the stand-in. Disks and devices are MAJOR:MINOR. Errors
  * are negative errno values, and `reason` gets a sentence. Needs device_dm_init(); never call this in the daemon.
  */
 #ifndef CLOGD_DAEMONS_LABEL_MEMBER_H
@@ -17,15 +16,15 @@ bool label_mirror_is_labelled(const char *uuid);
 
 /* --- devices --- */
 
-/* Creates the device, or changes it so that it maps all of that area of `disk`. NULL: the disk is absent. */
+/* Creates the device, or changes it so that it maps all data of `disk`. NULL: the disk is absent. */
 int label_member_map(const char *name, const char *id, const struct label_disk *disk,
 		     char device[DISK_NUMBER_SIZE]);
-/* The same for the devices of a disk that exist. */
+/* The same, but only if the device exists. */
 int label_member_remap(const char *id, const struct label_disk *disk);
 /* As label_member_map(), after reading the disk. NULL: the one that it has, which may have grown. */
 int label_member_attach(const char *uuid, const char *id, const char *disk,
 			char device[DISK_NUMBER_SIZE]);
-/* Removes the devices of a disk, or only that of a log area. -EBUSY: one is open. */
+/* Removes the device. -EBUSY: it is open. */
 int label_member_detach(const char *id);
 /* Those of all disks of a mirror. */
 int label_member_detach_all(const char *name);

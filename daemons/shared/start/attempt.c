@@ -130,9 +130,6 @@ void attempt_look_at_disks(struct attempt *attempt)
 		else
 			unlabelled |= PLACE_BIT(place);
 	}
-	for (uint8_t place = 0; place < record->shape.count; place++)
-		if (label_is_log_of(record->members[LEGS_LOG_PLACE].id, record->members[place].id))
-			attempt->places[LEGS_LOG_PLACE] = attempt->places[place];
 	if (label_is_stand_in(record->members[LEGS_LOG_PLACE].id))
 		attempt->places[LEGS_LOG_PLACE].flaw = FLAW_NONE;
 	if (unlabelled)

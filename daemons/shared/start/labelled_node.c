@@ -97,7 +97,6 @@ static int ask_status(struct labelled_node *node, bool *is_ready, uint64_t *unfe
 	status = json_tokener_parse(answer.text);
 	own = json_member(status, "node");
 	node->id = json_number(own, "id");
-	node->keeps_logs_on_legs = json_flag(own, "logs_on_legs");
 	*is_ready = json_flag(own, "joined") && json_flag(own, "quorate");
 	other_half = json_member(own, "rivals");
 	*unfenced = json_length(other_half)

@@ -11,7 +11,6 @@ struct labelled_node {
 	uint64_t id;
 	size_t member_count;
 	bool has_fencing;
-	bool keeps_logs_on_legs; /* no member has an older clogd */
 };
 
 /* From Corosync. If that does not run, the name is empty, and this host is the only node. */

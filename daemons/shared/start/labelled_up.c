@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/state/label/label_convert.h"
 #include "cluster/state/stack/stack.h"
 #include "cluster/state/start/start_verdict.h"
 #include "common/ctlproto.h"
@@ -217,12 +218,6 @@ static enum outcome check_generations(struct attempt *attempt)
 	return UP_GO_ON;
 }
 
-/* Older daemons neither know "trust" nor need it. */
-static bool tell_daemon_to_trust(const char *uuid)
-{
-	return labelled_tell_daemon("trust", uuid) || labelled_tell_daemon("prove", uuid);
-}
-
 static enum outcome tell_daemon(struct attempt *attempt)
 {
 	struct label_record *record = &attempt->record;
@@ -231,12 +226,11 @@ static enum outcome tell_daemon(struct attempt *attempt)
 
 	if (store_record(attempt, UP_GO_ON) != UP_GO_ON)
 		return UP_FAILED;
-	if (!(attempt->start->has_forced
-		      ? tell_daemon_to_trust(record->uuid)
-		      : labelled_tell_daemon(is_proof ? "prove" : "learn", record->uuid)))
-		return attempt_refuse(
-			attempt,
-			"clogd does not take its label: it has ended, or is an older version");
+	if (!labelled_tell_daemon(attempt->start->has_forced ? "trust"
+				  : is_proof                 ? "prove"
+							     : "learn",
+				  record->uuid))
+		return attempt_refuse(attempt, "clogd does not take its label, or has ended");
 	if (labelled_is_destroyed(record->uuid)) {
 		labelled_forget(record->uuid);
 		return attempt_refuse(attempt,
@@ -270,6 +264,21 @@ static enum outcome follow_answer(struct attempt *attempt)
 	return answer->verdict == ANSWER_WAITS ? UP_FAILED : attempt_refuse_or_force(attempt);
 }
 
+/* After the daemon has said that the record is the newest. The next attempt finds the converted one among this node's files. */
+static enum outcome convert_record(struct attempt *attempt)
+{
+	if (!label_is_log_of_one_leg(attempt->record.members[LEGS_LOG_PLACE].id) ||
+	    attempt->answer.used_by_others)
+		return UP_GO_ON;
+	if (is_overdue(attempt))
+		return attempt_refuse(attempt, "clogd does not take its converted label");
+	label_convert(&attempt->record, &attempt->reading->group);
+	if (!attempt->up->is_dry_run)
+		return store_record(attempt, UP_AGAIN);
+	attempt_look_at_disks(attempt);
+	return UP_GO_ON;
+}
+
 /*
  * Some damage shows only beside another complete leg, and while no node writes. A crash can look the same, but any complete leg is
  * a valid source then. Nothing shows once the leg is out of use, so the warning is given here.
@@ -279,8 +288,6 @@ static void note_suspects(struct attempt *attempt, uint16_t formatted)
 	uint16_t erased = label_find_erased_log(&attempt->record, &attempt->reading->group);
 	char text[LABELLED_REASON_SIZE] = "";
 
-	if (erased && !label_is_stand_in(attempt->record.members[LEGS_LOG_PLACE].id))
-		attempt->places[LEGS_LOG_PLACE].flaw = FLAW_LOG_ERASED;
 	for (uint8_t place = 0; place < LEGS_MAX; place++)
 		if ((formatted | erased) & PLACE_BIT(place))
 			attempt->places[place].flaw =
@@ -431,7 +438,7 @@ static int update_labels(const struct attempt *attempt, uint32_t layout_id)
 /* A daemon that has started during a change of legs may need nodes that are away before it loads the next table. */
 static void force_change(struct attempt *attempt)
 {
-	attempt->start->has_forced = tell_daemon_to_trust(attempt->mirror->uuid);
+	attempt->start->has_forced = labelled_tell_daemon("trust", attempt->mirror->uuid);
 	if (attempt->start->has_forced)
 		attempt_warn(attempt,
 			     "forced to go on without the absent nodes; what they wrote only to "
@@ -539,8 +546,8 @@ static enum outcome start_mirror(struct attempt *attempt)
 static enum outcome take_steps(struct attempt *attempt)
 {
 	static enum outcome (*const steps[])(struct attempt * attempt) = {
-		read_labels,   check_labels, tell_daemon,  check_generations,
-		follow_answer, check_disks,  start_mirror,
+		read_labels,   check_labels,   tell_daemon, check_generations,
+		follow_answer, convert_record, check_disks, start_mirror,
 	};
 	enum outcome outcome = UP_GO_ON;
 

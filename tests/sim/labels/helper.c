@@ -108,14 +108,14 @@ bool helper_attach(uint32_t disk)
 }
 
 /* False: it has to be tried again. */
-static bool try_repair(bool spreads_log, struct auto_repair *repair)
+static bool try_repair(struct auto_repair *repair)
 {
 	const struct process *process = process_current();
 	const struct proposal_status *status;
 
-	if (legs_child_plan_repair(process->mirror->uuid, spreads_log, repair))
+	if (legs_child_plan_repair(process->mirror->uuid, repair))
 		return false;
-	if (!repair->kind)
+	if (!repair->is_due)
 		return true;
 	process_step();
 	status = redefine_auto_repair(process->node, process->mirror, repair);
@@ -129,16 +129,15 @@ void helper_auto_repair(struct daemon *daemon, const struct legs_sight *sight)
 	const struct mirror *mirror = process_current()->mirror;
 	const struct mirror_shape *shape = &sight->disks.shape;
 	uint64_t *checked = &daemon->checked[mirror->index];
-	bool spreads_log = engine_should_spread_log(daemon->engine, mirror->uuid);
-	uint64_t question = (uint64_t)sight->table_id << 1 | spreads_log;
+	uint64_t question = sight->table_id;
 	struct auto_repair repair = {0};
 
 	if (sight->is_changing || *checked == question)
 		return;
 	*checked = question;
-	if (shape->count - shape->spares <= 2 && !spreads_log)
+	if (shape->count - shape->spares <= 2)
 		return;
-	while (daemon->engine && *checked == question && !try_repair(spreads_log, &repair))
+	while (daemon->engine && *checked == question && !try_repair(&repair))
 		process_pause_ms(AGAIN_MS);
 	if (daemon->engine && *checked == question)
 		engine_note_replaced_legs(daemon->engine, mirror->uuid, sight->table_id,

@@ -167,8 +167,6 @@ const struct proposal_status *redefine_auto_repair(struct node *node, struct mir
 		request.next.disks[place] = planned->sources[place] == DISK_IS_NEW
 						    ? SAN_NONE
 						    : request.base->disks[planned->sources[place]];
-	if (redefinition_new_places(planned) & LEGS_LOG_BIT)
-		request.next.disks[LEGS_LOG_PLACE] = SAN_STAND_IN;
 	return start(request);
 }
 

@@ -69,12 +69,12 @@ int legs_child_auto_repair(char *const *words)
 	struct helper_auto_repair answer = {0};
 	struct legs_request request = {.uuid = words[1]};
 	struct legs_mirror mirror;
-	int error = legs_child_plan_repair(words[1], *words[2] == '1', &answer.repair);
+	int error = legs_child_plan_repair(words[1], &answer.repair);
 
 	request.configured_id = answer.repair.redefinition.base_id;
-	if (answer.repair.kind)
+	if (answer.repair.is_due)
 		error = legs_child_find(&request, &mirror);
-	if (answer.repair.kind && !error)
+	if (answer.repair.is_due && !error)
 		answer.switches = mirror_line_switches(&mirror.configured);
 	helper_answer(&answer, sizeof(answer));
 	return error;

@@ -48,23 +48,10 @@ struct look {
 	struct label_findings found;
 };
 
-static bool has_log_in_use(const struct look *look, uint8_t place)
-{
-	return !look->request->layout.log_in_memory &&
-	       label_is_log_of(look->list->ids[LEGS_LOG_PLACE], look->list->ids[place]);
-}
-
 /* A disk that only fails stays where it is: a scan could find a device below it, and bypass it. */
 static bool has_vanished(int error)
 {
 	return error == -ENXIO || error == -ENODEV || error == -ENOMEDIUM;
-}
-
-static void fail(struct look *look, uint8_t place)
-{
-	look->findings[place].works = false;
-	if (has_log_in_use(look, place))
-		look->findings[LEGS_LOG_PLACE].works = false;
 }
 
 static const struct label_disk *find_read(const struct label_reading *reading, const char *number)
@@ -89,7 +76,7 @@ static void judge_used(struct look *look, uint8_t place)
 		return;
 	if (!label_disk_is(disk, id) || label_disk_is_clone(disk) ||
 	    !label_is_target(&look->newest, &disk->label))
-		fail(look, place);
+		look->findings[place].works = false;
 	/* The last complete leg is never dropped, and any other not at once. Until then I/O must not reach somebody else's volume. */
 	if (!label_disk_is(disk, id)) {
 		look->found.changed |= PLACE_BIT(place);
@@ -112,7 +99,6 @@ static void judge_unused(struct look *look, uint8_t place)
 		finding->works = false;
 		if (disk.error && !has_vanished(disk.error))
 			return;
-		fail(look, place);
 		look->lost |= PLACE_BIT(place);
 		(void)label_member_remap(id, NULL);
 		return;
@@ -215,7 +201,7 @@ static void judge(struct look *look, uint16_t places)
 			judge_used(look, place);
 		else if (!(look->request->orders.offline & PLACE_BIT(place)))
 			judge_unused(look, place);
-		else if (!has_log_in_use(look, place)) /* so that it can be disconnected */
+		else /* so that it can be disconnected */
 			(void)label_member_remap(look->list->ids[place], NULL);
 	}
 	if (look->lost)

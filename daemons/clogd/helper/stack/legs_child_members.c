@@ -46,7 +46,7 @@ void legs_child_detach_former(const struct next_table *next)
 
 /* --- changes that are due --- */
 
-int legs_child_plan_repair(const char *uuid, bool spreads_log, struct auto_repair *repair)
+int legs_child_plan_repair(const char *uuid, struct auto_repair *repair)
 {
 	struct label_record record;
 	struct legs_layout layout;
@@ -58,9 +58,7 @@ int legs_child_plan_repair(const char *uuid, bool spreads_log, struct auto_repai
 		return 0;
 	if (!label_file_follow_daemon(&record))
 		return -EBUSY;
-	if (spreads_log)
-		*repair = auto_repair_of_log(&record);
-	if (repair->kind || record.shape.count - record.shape.spares <= 2)
+	if (record.shape.count - record.shape.spares <= 2)
 		return 0;
 	layout = label_record_layout(&record);
 	for (uint8_t place = 0; place < LEGS_MAX; place++) {
@@ -74,5 +72,5 @@ int legs_child_plan_repair(const char *uuid, bool spreads_log, struct auto_repai
 		replaced[place] = *old ? label_record_place_of(&record, old) : -1;
 	}
 	*repair = auto_repair_of_legs(&record, replaced);
-	return repair->kind ? 0 : error;
+	return repair->is_due ? 0 : error;
 }

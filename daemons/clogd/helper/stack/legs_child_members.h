@@ -13,10 +13,7 @@
 bool legs_child_attach_members(const char *uuid, const char *name, const struct disk_list *disks);
 /* Removes the devices of the disks that have left, unless they are still open. */
 void legs_child_detach_former(const struct next_table *next);
-/*
- * Finds out which change is due. `spreads_log`: engine_should_spread_log(). 0, or a negative errno if that cannot be told now;
- * `kept` is filled even then.
- */
-int legs_child_plan_repair(const char *uuid, bool spreads_log, struct auto_repair *repair);
+/* Finds out whether a leg is due to leave. 0, or a negative errno if that cannot be told now; `kept` is filled even then. */
+int legs_child_plan_repair(const char *uuid, struct auto_repair *repair);
 
 #endif

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/state/record/redefine.h"
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/process/log.h"
@@ -21,7 +20,6 @@
 struct checked {
 	char uuid[ULOG_UUID_SIZE];
 	uint32_t table_id; /* the last one for which a helper was started */
-	bool spreads_log;
 };
 
 /* Each round pauses, and then asks the helper unless a proposal is open. */
@@ -40,8 +38,7 @@ struct repair {
 static void run(struct work *work)
 {
 	struct repair *repair = (struct repair *)work;
-	const char *words[] = {HELPER_AUTO_REPAIR, repair->mirror.uuid,
-			       repair->mirror.spreads_log ? "1" : "0", NULL};
+	const char *words[] = {HELPER_AUTO_REPAIR, repair->mirror.uuid, NULL};
 
 	clock_pause_ms(repair->pause_ms);
 	if (repair->status.state == PROPOSAL_VOTING)
@@ -59,11 +56,8 @@ static void propose(struct repair *repair)
 				    .timeout_ms = VOTE_MS,
 				    .redefinition = text.redefinition,
 				    .is_automatic = true};
-	struct json_object *json;
+	struct json_object *json = redefine_text_encode(&text, NULL);
 
-	if (redefinition_new_places(&text.redefinition) & LEGS_LOG_BIT)
-		label_make_stand_in(repair->mirror.uuid, text.labels[LEGS_LOG_PLACE]);
-	json = redefine_text_encode(&text, NULL);
 	(void)snprintf(proposal.text, sizeof(proposal.text), "%s",
 		       json_object_to_json_string_ext(json, JSON_C_TO_STRING_PLAIN));
 	json_object_put(json);
@@ -77,7 +71,7 @@ static bool is_current(const struct repair *repair)
 		uuidmap_find(&repair->runtime->repairs, repair->mirror.uuid);
 
 	return checked && checked->table_id == repair->mirror.table_id &&
-	       checked->spreads_log == repair->mirror.spreads_log && !repair->runtime->stopping;
+	       !repair->runtime->stopping;
 }
 
 /* Returns whether another round is needed. */
@@ -92,20 +86,16 @@ static bool follow(struct repair *repair)
 		engine_proposal_status(engine, uuid, status->serial, status);
 		if (status->state != PROPOSAL_ACCEPTED)
 			return is_current(repair);
-		if (due->kind == AUTO_REPAIR_SPREAD_LOG)
-			log_notice("%s: the log goes to all legs", uuid);
-		else
-			log_notice("%s: leg %d was replaced, and leaves the mirror", uuid,
-				   due->leg + 1);
+		log_notice("%s: leg %d was replaced, and leaves the mirror", uuid, due->leg + 1);
 		return false;
 	}
 	if (!is_current(repair))
 		return false;
 	*status = (struct proposal_status){0};
 	engine_note_replaced_legs(engine, uuid, repair->mirror.table_id, due->kept);
-	if (!repair->error && due->kind)
+	if (!repair->error && due->is_due)
 		propose(repair);
-	return repair->error || due->kind;
+	return repair->error || due->is_due;
 }
 
 static void done(struct work *work)
@@ -121,9 +111,8 @@ static void done(struct work *work)
 	is_voting = status->state == PROPOSAL_VOTING;
 	if (repair->warn_ms && clock_now_ms() >= repair->warn_ms &&
 	    (repair->error || *status->reason)) {
-		log_warning("%s: cannot %s yet, and keeps trying: %s", repair->mirror.uuid,
-			    repair->mirror.spreads_log ? "put its log on all legs"
-						       : "remove a replaced leg",
+		log_warning("%s: cannot remove a replaced leg yet, and keeps trying: %s",
+			    repair->mirror.uuid,
 			    repair->error ? device_strerror(repair->error) : status->reason);
 		repair->warn_ms = 0;
 	}
@@ -146,23 +135,19 @@ static bool may_replace_leg(const struct legs_sight *sight)
 void repairs_follow(struct runtime *runtime, const char *uuid, const struct legs_sight *sight)
 {
 	struct checked *checked = uuidmap_find(&runtime->repairs, uuid);
-	bool spreads_log = engine_should_spread_log(runtime->engine, uuid);
 	struct repair *repair;
 
-	if (sight->is_changing ||
-	    (checked && checked->table_id == sight->table_id &&
-	     checked->spreads_log == spreads_log) ||
+	if (sight->is_changing || (checked && checked->table_id == sight->table_id) ||
 	    !engine_has_table(runtime->engine, uuid))
 		return;
 	repairs_forget(runtime, uuid);
-	if (!spreads_log && !may_replace_leg(sight))
+	if (!may_replace_leg(sight))
 		return;
 	repair = memory_new(1, sizeof(*repair));
-	*repair =
-		(struct repair){.work = {.run = run, .done = done},
-				.runtime = runtime,
-				.mirror = {.table_id = sight->table_id, .spreads_log = spreads_log},
-				.warn_ms = clock_now_ms() + QUIET_MS};
+	*repair = (struct repair){.work = {.run = run, .done = done},
+				  .runtime = runtime,
+				  .mirror = {.table_id = sight->table_id},
+				  .warn_ms = clock_now_ms() + QUIET_MS};
 	ulog_uuid_copy(repair->mirror.uuid, uuid);
 	checked = memory_copy(&repair->mirror, sizeof(*checked));
 	uuidmap_add(&runtime->repairs, checked->uuid, checked);
