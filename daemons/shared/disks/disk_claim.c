@@ -185,3 +185,24 @@ int disk_claim_write(const char *number, uint32_t node, const uint8_t *block)
 	memcpy(write.block, block, DISK_CLAIM_BYTES);
 	return disk_work_run_one(&work, number, &write, NULL);
 }
+
+bool disk_claim_find_eraser(const char *number, struct disk_claim *claim)
+{
+	struct disk_claim_reading reading;
+
+	if (disk_claim_read(number, 0, &reading))
+		return false;
+	for (size_t block = 0; block < DISK_CLAIM_BLOCKS; block++) {
+		*claim = reading.claims[block];
+		if (strcmp(claim->command, "destroy") == 0 || strcmp(claim->command, "wipe") == 0)
+			return true;
+	}
+	return false;
+}
+
+int disk_claim_void(const char *number, const struct disk_claim *claim)
+{
+	static const uint8_t zeros[DISK_CLAIM_BYTES];
+
+	return disk_claim_write(number, claim->node, zeros);
+}

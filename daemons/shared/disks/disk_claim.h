@@ -42,6 +42,10 @@ struct disk_claim_reading {
 /* These two work within a time limit (disk_work.h). After -ETIMEDOUT a write may still reach the disk. */
 int disk_claim_read(const char *number, uint32_t node, struct disk_claim_reading *reading);
 int disk_claim_write(const char *number, uint32_t node, const uint8_t *block);
+/* Finds a claim of `clogctl destroy` or `clogctl wipe`. False: there is none, or the disk cannot be read. */
+bool disk_claim_find_eraser(const char *number, struct disk_claim *claim);
+/* For an administrator who knows that the command has ended. */
+int disk_claim_void(const char *number, const struct disk_claim *claim);
 
 /* These two are for the task of a worker, which has the disk open for direct I/O. */
 

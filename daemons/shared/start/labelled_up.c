@@ -19,6 +19,7 @@
 #include "common/planted.h"
 #include "common/text_append.h"
 #include "daemons/shared/clock.h"
+#include "daemons/shared/disks/disk_claim.h"
 #include "daemons/shared/disks/disk_placeholder.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/labels/label_member.h"
@@ -376,6 +377,31 @@ static enum outcome check_disks(struct attempt *attempt)
 	}
 }
 
+/*
+ * A command that erases labels has made sure that no node uses the mirror. Its writes may wait in a path's queue for any time, and
+ * would then take the legs from the running mirror.
+ */
+static enum outcome check_claims(struct attempt *attempt)
+{
+	for (uint8_t place = 0; place < LEGS_MAX && !attempt->answer.used_by_others; place++) {
+		const struct label_disk *disk = attempt->places[place].disk;
+		struct disk_claim claim;
+
+		if (!disk || !(attempt->answer.places_in_use & PLACE_BIT(place)) ||
+		    !disk_claim_find_eraser(disk->number, &claim))
+			continue;
+		if (!attempt->up->force)
+			return attempt_refuse(
+				attempt,
+				"'clogctl %s' on %s has begun to erase the label of %s. If that "
+				"command has ended, and the mirror is to stay, use --force",
+				claim.command, claim.host, labelled_disk_name(disk->number).text);
+		if (!attempt->up->is_dry_run)
+			(void)disk_claim_void(disk->number, &claim);
+	}
+	return UP_GO_ON;
+}
+
 /* --- the devices --- */
 
 static bool is_left_out(enum flaw flaw)
@@ -546,8 +572,8 @@ static enum outcome start_mirror(struct attempt *attempt)
 static enum outcome take_steps(struct attempt *attempt)
 {
 	static enum outcome (*const steps[])(struct attempt * attempt) = {
-		read_labels,   check_labels,   tell_daemon, check_generations,
-		follow_answer, convert_record, check_disks, start_mirror,
+		read_labels,    check_labels, tell_daemon,  check_generations, follow_answer,
+		convert_record, check_disks,  check_claims, start_mirror,
 	};
 	enum outcome outcome = UP_GO_ON;
 
