@@ -235,6 +235,17 @@ static void a_leg_whose_log_is_gone_yields_to_another(void **state)
 	assert_int_equal(label_find_erased_log(&newest, &group), 0);
 }
 
+static void equally_new_records_outvote_a_wrong_size(void **state)
+{
+	(void)state;
+	for (int wrong = 0; wrong < DISKS; wrong++) {
+		read_disks(A | B | C);
+		labels[wrong].record.shape.size_sectors *= 2;
+		assert_true(label_find_newest(&group, NULL, &newest));
+		assert_int_equal(newest.shape.size_sectors, 1 << 15);
+	}
+}
+
 /* As version 0.2.0 has left the mirror. Only the first leg has a log. */
 static void read_with_log_on_first_leg(uint16_t present)
 {
@@ -768,6 +779,7 @@ int main(void)
 		TEST(a_trace_of_another_program_makes_a_leg_no_source),
 		TEST(the_backup_counts_only_beside_a_record),
 		TEST(a_leg_whose_log_is_gone_yields_to_another),
+		TEST(equally_new_records_outvote_a_wrong_size),
 		TEST(a_log_on_one_leg_is_converted_like_a_change_that_is_not_used_yet),
 		TEST(a_converted_log_that_may_lack_a_resync_is_not_trusted),
 		TEST(a_leg_that_has_lost_the_only_log_is_given_up_unless_it_is_the_last),

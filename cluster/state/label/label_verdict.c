@@ -99,12 +99,38 @@ static void add_late_layouts(struct label_record *newest, const struct label_gro
 	}
 }
 
+static bool agree_on_size(const struct label_record *one, const struct label_record *other)
+{
+	return one->set_generation == other->set_generation &&
+	       one->shape.size_sectors == other->shape.size_sectors;
+}
+
+static size_t count_agreeing(const struct label_group *group, const struct label_record *saved,
+			     const struct label_record *record)
+{
+	size_t count = saved && agree_on_size(saved, record);
+
+	for (size_t i = 0; i < group->count; i++)
+		count += agree_on_size(&group->labels[i]->record, record);
+	return count;
+}
+
+/* Records that are equally new should be equal. If one is damaged in spite of its checksum, the others outvote its size. */
+static bool is_better(const struct label_group *group, const struct label_record *saved,
+		      const struct label_record *record, const struct label_record *best)
+{
+	if (label_record_is_newer(best, record) || !record->generation)
+		return false;
+	return label_record_is_newer(record, best) ||
+	       count_agreeing(group, saved, record) > count_agreeing(group, saved, best);
+}
+
 bool label_find_newest(const struct label_group *group, const struct label_record *saved,
 		       struct label_record *newest)
 {
 	*newest = saved ? *saved : (struct label_record){0};
 	for (size_t i = 0; i < group->count; i++)
-		if (label_record_is_newer(&group->labels[i]->record, newest))
+		if (is_better(group, saved, &group->labels[i]->record, newest))
 			*newest = group->labels[i]->record;
 	for (size_t i = 0; i < group->count; i++)
 		add_facts(newest, &group->labels[i]->record);
