@@ -215,7 +215,7 @@ def commands_on_a_node_to_be_fenced(lab: Lab) -> None:
     assert "'clogctl fenced 3'" in text, text
     status, text = check(lab[1])
     assert status == CRITICAL and "clogctl fenced 3" in text, text
-    assert metrics(lab[1])["clogd_log_lost_nodes", ""] == 1
+    assert metrics(lab[1])["clogd_log_unfenced_nodes", ""] == 1
     result = lab[1].clogctl_run("fenced", "2")
     assert (result.status, result.err) == (1, "clogctl: no log waits for node 2 to be fenced\n"), result
     assert lab[1].clogctl("fenced", "3") == "node 3 counts as fenced\n"

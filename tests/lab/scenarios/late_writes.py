@@ -23,6 +23,7 @@ CREATE_LARGE = (*CREATE[:-2], "--force")
 CLAIMS_OFFSET, CLAIMS_BYTES = 192 << 10, 256 << 10
 DATA_START = 3 * MB         # in the image of a connected disk
 SLOW_MS = 400
+SLOWER_MS = 1500
 
 
 def begin(lab: Lab, options: str = SOON) -> None:
@@ -193,6 +194,31 @@ def claim_of_a_dead_node_needs_a_confirmation(lab: Lab) -> None:
     wait_until(lambda: len(lab[1].clogctl("status", "--json")["node"]["members"]) == 3, "the daemons are back")
     must(lab[1], *CREATE, "--force")
     must(lab[1], "down", "data")
+
+
+@scenario(**NEEDS)
+def stalled_destroy_keeps_the_mirror_down(lab: Lab) -> None:
+    """Its next write would erase a label, so the mirror starts only by force. That is needed once, when its node is off."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create("--size", "8M")
+    mirror.write(lab[1])
+    mirror.down()
+    lab[3].dm_slow_down("dleg1", "leg1", SLOWER_MS, SECTORS_PER_MB)
+    stalled = start_slowly(lab[3], "leg0", ("destroy", "--force", "data"), SLOWER_MS)
+    wait_until(lambda: all(is_claimed(lab, disk) for disk in LEGS), "the disks are claimed", 60)
+    stalled.kill(signal.SIGSTOP)
+    assert "has begun to erase the label" in refusal(lab[1], "up", "data")
+    assert not any("data" in node.dm_names() for node in lab.nodes)
+
+    lab[3].power_off()
+    lab.wait_quorate([1, 2])
+    mirror.nodes = lab.nodes[:2]
+    mirror.up("--force")
+    assert_data_stays(mirror)
+    mirror.down()
+    mirror.up()
+    assert_data_stays(mirror)
+    mirror.down()
 
 
 @scenario(**NEEDS)
