@@ -426,7 +426,8 @@ static void draw_labels(struct settings *settings, uint64_t seed)
 		settings->origin = seed & ADOPTED_SEEDS ? ORIGIN_ADOPTED : ORIGIN_KEPT_DATA;
 	settings->has_thin_disks = seed & THIN_SEEDS;
 	settings->unzeroed_per_mille = settings->has_thin_disks ? 100 : 0;
-	settings->begins_on_one_leg = seed % 7 < 2 && !settings->has_thin_disks;
+	settings->begins_on_one_leg =
+		seed % 7 == 0 && !settings->has_thin_disks && settings->origin != ORIGIN_ADOPTED;
 	for (uint32_t i = 0; i < MIRRORS_MAX; i++) {
 		settings->mirrors[i].type = LOG_TYPE_DISK;
 		if ((settings->origin || settings->has_thin_disks) &&
@@ -546,12 +547,6 @@ void settings_draw(struct settings *settings, uint64_t seed)
 		draw_room(settings, seed);
 	}
 	settings->has_commands = settings->fencing && !is_recorded && seed % 5 < 2;
-}
-
-bool settings_begin_on_legs(const struct settings *settings)
-{
-	return settings->has_labels && settings->origin != ORIGIN_ADOPTED &&
-	       !settings->begins_on_one_leg;
 }
 
 bool settings_have_full_promise(const struct settings *settings)

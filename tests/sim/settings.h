@@ -216,8 +216,6 @@ struct settings {
  * others draw their features, and a fifth of them have labels.
  */
 uint64_t settings_fresh_seed(uint64_t number);
-/* The mirrors are created with their logs on all legs. */
-bool settings_begin_on_legs(const struct settings *settings);
 /* The cluster has all that the promise in docs/reliability.md rests on. */
 bool settings_have_full_promise(const struct settings *settings);
 /* Everything from the seed. */

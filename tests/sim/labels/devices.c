@@ -111,6 +111,11 @@ static void start(struct mapped_device *device, size_t readable)
 	device->reads.loaded = reads;
 	if (device->mirror->legs.used == process_current()->used)
 		check_first_reads(device);
+	/* No vote announces a conversion. */
+	if (device->loaded->definition == device->mirror->converted) {
+		mirror_follow(device->mirror, device->mirror->converted);
+		device->mirror->converted = NULL;
+	}
 	process_step();
 	mapped_device_resume(device, false);
 	redefine_follow_table(device);

@@ -6,6 +6,7 @@
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/disks.h"
+#include "tests/sim/labels/former_format.h"
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/node/store.h"
@@ -14,6 +15,7 @@
 #include "tests/sim/runs/story.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/admin.h"
 
 #define NODES   3
 #define REGIONS 64
@@ -314,23 +316,6 @@ static void tell_log_copy_is_late(struct world *world)
 	run_converge(world);
 }
 
-static void tell_log_spreads(struct world *world)
-{
-	uint64_t copies;
-
-	story_start_fenced(world);
-	story_start_endless_writer(world, 2, REGION(3), 10 * US_PER_MS);
-	copies = story_count_copies(world);
-	STORY_AWAIT(world, runs_with(world, 2));
-	story_run_ms(world, 15000);
-	lose_site(world, 0);
-	STORY_AWAIT(world, runs_with(world, 1));
-	node_power_on(world->nodes[2]);
-	make_whole(world);
-	expect_copies(world, copies, FEW);
-	run_converge(world);
-}
-
 /* Nothing would show that another program has written to it meanwhile. */
 static void tell_start_without_bare_leg(struct world *world)
 {
@@ -344,6 +329,138 @@ static void tell_start_without_bare_leg(struct world *world)
 	story_expect_writes(world);
 	make_whole(world);
 	story_expect(world, story_count_copies(world) - copies >= REGIONS, "it gets a full copy");
+	run_converge(world);
+}
+
+/* --- mirrors that version 0.2.0 has left with their log on one leg; all nodes start them at once --- */
+
+/* The usual upgrade: no node is rebooted, so each still has its files in /run. */
+static void tell_stopped_mirror_is_converted(struct world *world)
+{
+	start(world);
+	for (uint32_t leg = 0; leg < 2 && !world->failed; leg++) {
+		uint64_t copies = story_count_copies(world);
+
+		for (uint32_t id = 1; id <= NODES; id++)
+			admin_remove(world->nodes[id], 0, false);
+		story_run_ms(world, 20000);
+		for (uint32_t id = 1; id <= NODES; id++) {
+			story_expect(world, !story_device(world, id), "the mirror is stopped");
+			daemon_stop(world->nodes[id]->daemon);
+		}
+		story_run_ms(world, 15000);
+		former_format_store(story_mirror(world), leg);
+		for (uint32_t id = 1; id <= NODES; id++) {
+			node_start_daemon(world->nodes[id]);
+			admin_create(world->nodes[id], 0);
+		}
+		story_expect_writes(world);
+		make_whole(world);
+		expect_copies(world, copies, 0);
+	}
+	run_converge(world);
+}
+
+/* The legs differ in a region that only a slot names. */
+static void crash_with_log_on(struct world *world, uint32_t leg)
+{
+	write_from_slot(world, 3);
+	STORY_AWAIT(world, legs_differ(story_legs(world), 32));
+	story_power_off_all(world);
+	former_format_store(story_mirror(world), leg);
+}
+
+static void tell_crashed_mirror_is_converted(struct world *world)
+{
+	start(world);
+	for (uint32_t leg = 0; leg < 2 && !world->failed; leg++) {
+		uint64_t copies = story_count_copies(world);
+
+		crash_with_log_on(world, leg);
+		world_start(world);
+		story_expect_writes(world);
+		make_whole(world);
+		check_legs_equal(world);
+		expect_copies(world, copies, FEW);
+	}
+	run_converge(world);
+}
+
+static void expect_full_copy_after_start(struct world *world)
+{
+	uint64_t copies = story_count_copies(world);
+
+	world_start(world);
+	story_expect_writes(world);
+	make_whole(world);
+	check_legs_equal(world);
+	story_expect(world, story_count_copies(world) - copies >= REGIONS, "everything is copied");
+}
+
+static void tell_mirror_is_converted_without_log(struct world *world)
+{
+	start(world);
+	for (uint32_t leg = 0; leg < 2 && !world->failed; leg++) {
+		crash_with_log_on(world, leg);
+		san_vanish(&story_mirror(world)->san, world->all_nodes, leg);
+		expect_full_copy_after_start(world);
+	}
+	run_converge(world);
+}
+
+static void tell_mirror_is_converted_with_erased_log(struct world *world)
+{
+	start(world);
+	crash_with_log_on(world, 0);
+	disk_erase(story_mirror(world)->logs[0]);
+	story_legs(world)->exchanged |= 1U;
+	story_mirror(world)->exchanged = 0;
+	expect_full_copy_after_start(world);
+	run_converge(world);
+}
+
+/* That version's log does not show what a leg has missed. */
+static void tell_degraded_mirror_is_converted(struct world *world)
+{
+	start(world);
+	story_break_leg(world, 0);
+	story_expect_writes(world);
+	STORY_AWAIT(world, runs_with(world, 1));
+	story_run_ms(world, 20000);
+	story_power_off_all(world);
+	former_format_store(story_mirror(world), 1);
+	faults_mend_disks(world);
+	expect_full_copy_after_start(world);
+	run_converge(world);
+}
+
+static void cut_all_power(void *node, uint64_t argument)
+{
+	(void)argument;
+	story_power_off_all(((struct node *)node)->world);
+}
+
+/* At every fourth step of the start, counted over all nodes. Each telling takes other steps. */
+static void tell_power_fails_in_conversion(struct world *world)
+{
+	uint32_t step = 1 + (uint32_t)world->settings.seed % 4;
+
+	start(world);
+	for (; !world->failed; step += 4) {
+		crash_with_log_on(world, step / 4 % 2);
+		world->step_trap.steps = step;
+		world->step_trap.strike = cut_all_power;
+		world_start(world);
+		story_run_ms(world, 5000);
+		if (world->step_trap.steps)
+			break;
+		world_start(world);
+		story_expect_writes(world);
+		make_whole(world);
+		check_legs_equal(world);
+	}
+	world->step_trap.steps = 0;
+	story_expect(world, step > 10, "the start has steps");
 	run_converge(world);
 }
 
@@ -374,12 +491,6 @@ static void with_late_writes(struct settings *settings)
 	settings->late_disk_writes = true;
 }
 
-static void on_one_leg(struct settings *settings)
-{
-	labelled(settings);
-	settings->begins_on_one_leg = true;
-}
-
 #define STORY(name, tells, prepare) STORY_WITH(name, tells, NODES, LOG_TYPE_DISK, prepare)
 
 const struct story log_stories[] = {
@@ -396,6 +507,13 @@ const struct story log_stories[] = {
 	STORY(all_log_areas_fail, "the mirror goes on with its log in memory", labelled),
 	STORY(log_copy_is_damaged, "it is repaired from the other", labelled),
 	STORY(log_copy_is_late, "each leg has the backup of the bitmap", with_late_writes),
-	STORY(log_spreads, "from one leg to all, while the mirror is in use", on_one_leg),
+	STORY(stopped_mirror_is_converted, "a log on one leg goes to all, with no resync",
+	      labelled),
+	STORY(crashed_mirror_is_converted, "only what that log calls dirty is copied", labelled),
+	STORY(mirror_is_converted_without_log, "everything is, if its leg is absent", labelled),
+	STORY(mirror_is_converted_with_erased_log, "and not from a leg whose log was erased",
+	      labelled),
+	STORY(degraded_mirror_is_converted, "a leg that was out of use gets everything", labelled),
+	STORY(power_fails_in_conversion, "the next start completes it", labelled),
 };
 const size_t log_story_count = sizeof(log_stories) / sizeof(log_stories[0]);

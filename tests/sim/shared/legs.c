@@ -245,7 +245,8 @@ void legs_mend(struct legs *legs)
 
 uint32_t legs_device(const struct legs *legs, uint32_t leg, uint32_t devices_id)
 {
-	bool is_other = devices_id != 0 && devices_id % 2 == 0;
+	bool is_other =
+		!legs->world->settings.replaces_legs && devices_id != 0 && devices_id % 2 == 0;
 
 	return leg == legs->count - 1 && is_other ? legs->count : leg;
 }

@@ -108,7 +108,7 @@ void legs_mend(struct legs *legs);
 /* Tables with its number have these legs from now on. Returns it as it is kept. */
 const struct legs_layout *legs_learn_layout(struct legs *legs, const struct legs_layout *layout,
 					    const struct definition *definition);
-/* The device that is a leg in tables with that number: the last leg is a device or the other, by turns. */
+/* The device that is a leg in tables with that number: the agent's last leg is a device or the other, by turns. */
 uint32_t legs_device(const struct legs *legs, uint32_t leg, uint32_t devices_id);
 /* All legs are in use and have all data, or spares in the place of some. */
 bool legs_are_whole(const struct legs *legs, uint32_t devices_id);

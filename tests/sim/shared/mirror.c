@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/shared/mirror.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -10,7 +11,6 @@
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/world.h"
 
-/* Odd, as those that clogd draws: legs_device(). */
 #define CONFIGURED_ID 1
 
 /* The disk whose log area a mirror has at first. No leg is ever on the stranger, so its log area can be a device by itself. */
@@ -32,10 +32,10 @@ static struct definition *first_definition(const struct mirror *mirror)
 	/* The agent's tables have a further disk in the place behind the last: legs_device(). */
 	for (int place = 0; place < first->count + !mirror->world->settings.replaces_legs; place++)
 		first->disks[place] = (uint8_t)place;
-	if (mirror->log_disk)
-		first->disks[LEGS_LOG_PLACE] = settings_begin_on_legs(&mirror->world->settings)
-						       ? SAN_STAND_IN
-						       : SAN_LOG + first_log(mirror->world);
+	if (mirror->labels && mirror->world->settings.origin != ORIGIN_ADOPTED)
+		first->disks[LEGS_LOG_PLACE] = SAN_STAND_IN;
+	else if (mirror->log_disk)
+		first->disks[LEGS_LOG_PLACE] = SAN_LOG + first_log(mirror->world);
 	return first;
 }
 
@@ -79,6 +79,8 @@ struct mirror *mirror_new(struct world *world, uint32_t index)
 	mirror->exchanged = SAN_NONE;
 	san_init(&mirror->san, mirror);
 	mirror->legs.san = &mirror->san;
+	if (world->settings.begins_on_one_leg)
+		mirror_put_log_on_one_leg(mirror, first_log(world));
 	return mirror;
 }
 
@@ -152,8 +154,7 @@ static void learn_plain_table(struct mirror *mirror, const struct definition *de
 const struct definition *mirror_add_definition(struct mirror *mirror, struct definition definition)
 {
 	definition.earlier = mirror->definitions;
-	/* Odd, as the first. */
-	definition.devices_id = definition.earlier->devices_id + 2;
+	definition.devices_id = definition.earlier->devices_id + 1;
 	mirror->definitions = arena_copy(&mirror->world->arena, &definition, sizeof(definition));
 	if (!definition.earlier->earlier)
 		learn_plain_table(mirror, definition.earlier);
@@ -163,6 +164,19 @@ const struct definition *mirror_add_definition(struct mirror *mirror, struct def
 		san_exchange(&mirror->san, SAN_OTHER_LOG);
 	}
 	return mirror->definitions;
+}
+
+void mirror_put_log_on_one_leg(struct mirror *mirror, uint32_t disk)
+{
+	const struct definition converted = *mirror->definition;
+	struct definition *stored =
+		arena_copy(&mirror->world->arena, &converted, sizeof(converted));
+
+	assert(mirror->definition == mirror->definitions && definition_has_log_on_legs(&converted));
+	stored->disks[LEGS_LOG_PLACE] = (uint8_t)(SAN_LOG + disk);
+	mirror->definition = mirror->definitions = stored;
+	mirror->log_disk = mirror->logs[disk];
+	mirror->converted = mirror_add_definition(mirror, converted);
 }
 
 void mirror_follow(struct mirror *mirror, const struct definition *definition)

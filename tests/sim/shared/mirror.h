@@ -53,8 +53,10 @@ struct mirror {
 	struct legs legs;
 	struct disk *
 		log_disk; /* of the present definition, or any copy on a leg; NULL for a core log */
-	struct disk *logs[LEG_DEVICES];       /* from SAN_LOG on, or NULL */
-	struct labels *labels;                /* NULL: it has none */
+	const struct definition
+		*converted;             /* what "clogctl up" makes of a log on one leg; or NULL */
+	struct disk *logs[LEG_DEVICES]; /* from SAN_LOG on, or NULL */
+	struct labels *labels;          /* NULL: it has none */
 	const struct definition *definition;  /* with which clogd last had a node go on */
 	const struct definition *definitions; /* all that were ever proposed, the latest first */
 	uint32_t commands;                    /* that are about to redefine it */
@@ -81,6 +83,8 @@ struct disk *mirror_any_log(const struct mirror *mirror, struct random *random);
 const struct definition *mirror_definition(const struct mirror *mirror, uint32_t devices_id);
 /* Gives these disks the next device-set number. A log device is made if need be. */
 const struct definition *mirror_add_definition(struct mirror *mirror, struct definition definition);
+/* The stopped labelled mirror has its log on that disk only, as version 0.2.0 has left it. */
+void mirror_put_log_on_one_leg(struct mirror *mirror, uint32_t disk);
 /* Nodes have begun to use these disks. */
 void mirror_follow(struct mirror *mirror, const struct definition *definition);
 /* The table that follows from the parameters. */
