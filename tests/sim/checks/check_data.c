@@ -121,6 +121,18 @@ static void check_same_legs(const struct world *world, struct mirror *mirror)
 	mirror->legs.devices_id = expected;
 }
 
+/* Garbage has higher numbers than any write. The region that verifier_plant() has changed may have it on all legs. */
+static bool has_lost_write(const struct mirror *mirror, uint32_t index)
+{
+	const struct world *world = mirror->world;
+	const struct block *block = &mirror->blocks[index];
+	uint32_t content = mirror->legs.content[legs_source(&mirror->legs)][index];
+	bool is_planted = world->planted.mirror == mirror &&
+			  world->planted.region == index / BLOCKS_PER_REGION;
+
+	return content < block->acked || (block->acked && content > block->issued && !is_planted);
+}
+
 void check_legs_equal(struct world *world)
 {
 	for (uint32_t i = 0; i < world->settings.mirror_count; i++) {
@@ -136,8 +148,7 @@ void check_legs_equal(struct world *world)
 			if (legs_differ(&mirror->legs, region))
 				check_legs_differ(mirror, region, "in the end all is in sync");
 		for (uint32_t block = 0; block < mirror->region_count * BLOCKS_PER_REGION; block++)
-			if (mirror->legs.content[legs_source(&mirror->legs)][block] <
-			    mirror->blocks[block].acked)
+			if (has_lost_write(mirror, block))
 				check_violated(
 					world,
 					&(struct violation){.kind = VIOLATION_LOST_WRITE,
