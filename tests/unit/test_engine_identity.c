@@ -105,7 +105,9 @@ static void port_save(void *context, const struct saved *saved)
 		machine_of(context)->met_count = saved->count;
 	if (saved->kind == SAVED_DEVICES)
 		machine_of(context)->has_used = true;
-	harness_save(context, saved);
+	/* The harness would recall its copy also after reinstall(). */
+	if (saved->kind != SAVED_WITNESS)
+		harness_save(context, saved);
 }
 
 static void add_ports(struct engine_ports *ports)
