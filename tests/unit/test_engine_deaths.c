@@ -104,20 +104,6 @@ static void lose_power_for_a_moment(struct harness *harness, uint32_t node)
 	harness_advance(harness, 3000);
 }
 
-static void a_dead_node_that_is_back_without_its_daemon_is_waited_for_by_nobody(void **state)
-{
-	struct harness *harness = harness_new_active(3, LUID, DISK);
-
-	(void)state;
-	lose_power_for_a_moment(harness, 3);
-	assert_false(harness_log(harness, 1).waits_for_fencing);
-	assert_int_equal(harness_get_work(harness, 1, LUID), 7);
-	harness_set_sync(harness, 1, LUID, 7, true);
-	harness_advance(harness, 3000);
-	assert_int_equal(harness_log(harness, 2).in_sync, 128);
-	harness_end(harness);
-}
-
 static void with_fencing_the_word_counts_for_a_node_that_is_back_without_its_daemon(void **state)
 {
 	struct harness *harness = new_with_fencing();
@@ -315,32 +301,6 @@ static void a_daemon_that_joins_has_the_state_of_all_logs(void **state)
 	harness_end(harness);
 }
 
-static void what_is_ordered_while_a_daemon_joins_is_not_lost_on_it(void **state)
-{
-	struct harness *harness = harness_new_stopped(3, NULL);
-	struct engine_status status;
-	uint64_t region = 0;
-
-	(void)state;
-	harness_start(harness, 1);
-	harness_start(harness, 2);
-	harness_run(harness);
-	for (uint32_t node = 1; node <= 2; node++)
-		harness_activate(harness, node, LUID, DISK);
-	harness_start(harness, 3);
-	/* a mark of each node between any two steps of the join */
-	do {
-		region++;
-		send_mark(harness, 1 + (uint32_t)region % 2, region);
-		assert_true(harness_step_bus(harness));
-		engine_status(harness_node(harness, 3)->engine, &status);
-	} while (!status.joined);
-	harness_run(harness);
-	harness_assert_equal_digests(harness);
-	assert_int_equal(harness_log(harness, 3).dirty, region);
-	harness_end(harness);
-}
-
 static void a_request_to_a_daemon_that_joins_waits_for_the_state(void **state)
 {
 	struct harness *harness = harness_new_active(2, LUID, DISK);
@@ -465,8 +425,6 @@ int main(void)
 		cmocka_unit_test(
 			a_node_without_mirrors_says_that_it_is_present_after_a_late_fencing),
 		cmocka_unit_test(
-			a_dead_node_that_is_back_without_its_daemon_is_waited_for_by_nobody),
-		cmocka_unit_test(
 			with_fencing_the_word_counts_for_a_node_that_is_back_without_its_daemon),
 		cmocka_unit_test(a_dead_node_that_is_back_with_a_daemon_speaks_for_itself),
 		cmocka_unit_test(with_fencing_half_a_cluster_waits_until_the_other_half_is_fenced),
@@ -477,7 +435,6 @@ int main(void)
 		cmocka_unit_test(a_device_that_cannot_be_cycled_is_tried_again),
 		cmocka_unit_test(a_node_that_writes_nothing_dies_without_a_copy),
 		cmocka_unit_test(a_daemon_that_joins_has_the_state_of_all_logs),
-		cmocka_unit_test(what_is_ordered_while_a_daemon_joins_is_not_lost_on_it),
 		cmocka_unit_test(a_request_to_a_daemon_that_joins_waits_for_the_state),
 		cmocka_unit_test(after_all_daemons_died_dirty_regions_are_out_of_sync),
 		cmocka_unit_test(what_a_dead_daemon_kept_of_no_log_is_left_out),

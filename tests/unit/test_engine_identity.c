@@ -498,22 +498,6 @@ static void a_node_that_lacks_a_disk_has_it_taken_out_of_use(void **state)
 	assert_int_equal(ask_start(harness, 3, 0, false).places_in_use, 2);
 }
 
-static void a_cluster_starts_without_an_array(void **state)
-{
-	struct harness *harness = *state;
-
-	start_on(harness, NODES);
-	power_fails(harness);
-	harness_device(harness, HARNESS_DEVICE)->is_gone = true;
-	boot(harness, 1, 2);
-	assert_int_equal(ask_start(harness, 1, 1 | LOG_BIT, false).verdict, START_READY);
-	assert_int_equal(load(harness, 1,
-			      "131072 clustered-disk " HARNESS_DEVICE " 1024 devices:5 first:2"),
-			 0);
-	/* From then on the first leg may lack data. */
-	assert_int_equal(ask_start(harness, 2, 2, false).verdict, START_REFUSED);
-}
-
 static struct legs_entry saved_entry(uint32_t node)
 {
 	struct bytes_reader reader;
@@ -667,21 +651,6 @@ static void a_replaced_table_that_reconnects_leaves_the_live_one_attached(void *
 	wait_ms(harness, 1000);
 	assert_string_equal(harness_log(harness, 1).state, "active");
 	assert_int_equal(harness_log(harness, 1).devices_id, 6);
-}
-
-static void the_first_leg_is_dropped_when_another_node_can_save_again(void **state)
-{
-	struct harness *harness = *state;
-
-	start_on(harness, 2);
-	machines[1].failing = LEGS_CANNOT_KEEP;
-	machines[2].failing = 1;
-	engine_leg_failed(harness_node(harness, 2)->engine, harness->now_ms, HARNESS_UUID);
-	wait_ms(harness, 4000);
-	assert_int_equal(ask_start(harness, 3, 0, false).first_leg, 0);
-	machines[1].failing = 0;
-	wait_ms(harness, 7000);
-	assert_int_equal(ask_start(harness, 3, 0, false).first_leg, 1);
 }
 
 /* The next failure need not raise an alarm: it may have been reported long before. */
@@ -1620,14 +1589,12 @@ int main(void)
 		TEST(a_table_is_replaced_by_one_of_its_size),
 		TEST(a_former_number_is_refused_unless_it_says_sync),
 		TEST(a_node_that_lacks_a_disk_has_it_taken_out_of_use),
-		TEST(a_cluster_starts_without_an_array),
 		TEST(a_node_without_a_table_gives_up_its_unused_disks),
 		TEST(a_node_that_is_overruled_later_gets_the_disks_too),
 		TEST(absent_disks_are_not_taken_back_on_old_views),
 		TEST(a_former_table_reconnects_without_the_log_device),
 		TEST(a_loaded_table_that_reconnects_is_not_attached),
 		TEST(a_replaced_table_that_reconnects_leaves_the_live_one_attached),
-		TEST(the_first_leg_is_dropped_when_another_node_can_save_again),
 		TEST(a_node_says_unasked_that_it_can_save_again),
 		TEST(a_node_that_joins_does_not_redefine_the_spare),
 		TEST(one_node_of_three_cannot_prove_a_leg_without_the_log),

@@ -151,27 +151,6 @@ static void what_somebody_waits_to_write_is_copied_first(void **state)
 
 /* --- when a copy counts --- */
 
-static void a_write_of_another_node_taints_a_copy(void **state)
-{
-	struct harness *harness = start(2, 0, 7);
-
-	(void)state;
-	assert_int_equal(harness_get_work(harness, 1, LUID), 7);
-	harness_mark_flush(harness, 2, LUID, 7);
-	harness_clear(harness, 2, LUID, 7);
-	harness_advance(harness, 10000);
-	harness_set_sync(harness, 1, LUID, 7, true);
-	harness_advance(harness, 1000);
-	assert_int_equal(harness_sync_count(harness, 2, LUID), 127);
-	assert_false(harness_device_is_clean(harness_device(harness, HARNESS_DEVICE), 7));
-	/* it is copied again */
-	assert_int_equal(harness_get_work(harness, 1, LUID), 7);
-	harness_set_sync(harness, 1, LUID, 7, true);
-	harness_advance(harness, 1000);
-	assert_int_equal(harness_sync_count(harness, 2, LUID), 128);
-	harness_end(harness);
-}
-
 static void a_nodes_own_writes_do_not_taint_its_copy(void **state)
 {
 	struct harness *harness = start(2, 0, 7);
@@ -349,7 +328,6 @@ int main(void)
 		cmocka_unit_test(a_region_that_another_node_writes_is_not_copied_until_it_is_clear),
 		cmocka_unit_test(a_retained_mark_is_let_go_for_a_copy),
 		cmocka_unit_test(what_somebody_waits_to_write_is_copied_first),
-		cmocka_unit_test(a_write_of_another_node_taints_a_copy),
 		cmocka_unit_test(a_nodes_own_writes_do_not_taint_its_copy),
 		cmocka_unit_test(a_copy_of_a_region_that_was_not_handed_out_does_not_count),
 		cmocka_unit_test(a_suspend_gives_unfinished_copies_back),

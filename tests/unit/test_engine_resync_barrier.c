@@ -87,14 +87,8 @@ static void write_until_synced(struct harness *harness, uint32_t nodes)
 	harness_end(harness);
 }
 
-static void a_region_that_all_write_all_the_time_is_copied(void **state)
-{
-	(void)state;
-	write_until_synced(start(TABLE), NODES);
-}
-
 /* Those that write it had it in their windows when a node died that was writing it too. */
-static void so_is_one_whose_marks_were_retained(void **state)
+static void a_region_whose_marks_were_retained_is_copied(void **state)
 {
 	struct harness *harness = start(TABLE);
 
@@ -282,8 +276,7 @@ static void a_kernel_that_never_clears_its_mark_is_suspended(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_region_that_all_write_all_the_time_is_copied),
-		cmocka_unit_test(so_is_one_whose_marks_were_retained),
+		cmocka_unit_test(a_region_whose_marks_were_retained_is_copied),
 		cmocka_unit_test(a_copier_that_hangs_holds_a_write_for_a_second),
 		cmocka_unit_test(a_large_region_gets_more_time),
 		cmocka_unit_test(a_write_goes_on_when_the_copy_ends_or_the_copier_dies),

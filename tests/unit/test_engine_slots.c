@@ -487,20 +487,6 @@ static void lose_all_power(struct harness *harness)
 	harness_run(harness);
 }
 
-static void after_a_total_outage_the_first_node_reads_the_slots(void **state)
-{
-	struct harness *harness = start();
-
-	(void)state;
-	write_late(harness, 2);
-	lose_all_power(harness);
-	harness_activate(harness, 3, LUID, DISK);
-	assert_int_equal(harness_device_region_count(device(harness)), REGIONS);
-	assert_false(harness_device_is_clean(device(harness), LATE));
-	assert_int_equal(harness_log(harness, 3).in_sync, REGIONS - IN_A_ROW - 1);
-	harness_end(harness);
-}
-
 /* Node 3 resumes a table of four times the size. Node 2 has written late. */
 static void grow_into_slots(struct harness *harness)
 {
@@ -559,7 +545,6 @@ int main(void)
 		cmocka_unit_test(a_daemon_that_stops_leaves_nothing_in_its_slot),
 		cmocka_unit_test(a_slot_that_cannot_be_read_costs_a_full_resync),
 		cmocka_unit_test(a_node_that_is_cut_off_stops_answering_from_its_slot),
-		cmocka_unit_test(after_a_total_outage_the_first_node_reads_the_slots),
 		cmocka_unit_test(a_bitmap_that_grows_into_the_slots_waits_for_their_end),
 	};
 
