@@ -78,6 +78,8 @@ install-exec-hook:
 	fi
 
 install-data-hook:
+	$(MKDIR_P) "$(DESTDIR)$(sbindir)" && cd "$(DESTDIR)$(sbindir)" && rm -f clogd-fence && \
+		$(LN_S) "$(pkgdatadir)/clogd-fence" clogd-fence
 	cd "$(DESTDIR)$(man8dir)" && rm -f cmirrord.8 && $(LN_S) clogd.8 cmirrord.8
 	cd "$(DESTDIR)$(systemdsystemunitdir)" && rm -f lvm2-cmirrord.service && \
 		$(LN_S) clogd.service lvm2-cmirrord.service
@@ -86,7 +88,7 @@ install-data-hook:
 		rm -f clogd-corosync.service && $(LN_S) ../clogd-corosync.service clogd-corosync.service
 
 uninstall-hook:
-	rm -f "$(DESTDIR)$(sbindir)/cmirrord" "$(DESTDIR)$(man8dir)/cmirrord.8" \
+	rm -f "$(DESTDIR)$(sbindir)/cmirrord" "$(DESTDIR)$(sbindir)/clogd-fence" "$(DESTDIR)$(man8dir)/cmirrord.8" \
 		"$(DESTDIR)$(systemdsystemunitdir)/lvm2-cmirrord.service" \
 		"$(DESTDIR)$(corosyncwantsdir)/clogd-corosync.service"
 
