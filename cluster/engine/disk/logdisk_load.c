@@ -389,7 +389,7 @@ static void take_copy(struct engine *engine, struct locallog *log, const uint8_t
 				   disk->loaded.valid_count, disk->loaded.unsynced);
 		/* Then the stamp is what a former log writer has put back. */
 		if (diskbackup_is_of_older_daemon(bytes, disklog_owner(log->uuid)))
-			logdisk_map_distrust(engine, log, "an older clogd has written its log");
+			logdisk_map_distrust(engine, log, "a clogd before 1.0 has written its log");
 		break;
 	case PART_MAPS:
 		break;

@@ -7,6 +7,7 @@
 
 #include "common/memory.h"
 #include "daemons/shared/disks/block_tree.h"
+#include "daemons/shared/disks/disk_id.h"
 #include "daemons/shared/disks/queue_limits.h"
 #include "daemons/shared/disks/system_disk.h"
 #include "daemons/shared/dm/legs_plan.h"
@@ -146,10 +147,10 @@ void hazards_add_lack_of_flush(struct uuidmap *found, const char *device)
 static bool add_if_volume(void *context, const char *device)
 {
 	struct search *search = context;
-	char uuid[sizeof("LVM-clogd0")];
+	char uuid[sizeof(DISK_ID_INTERNAL)];
 
 	if (block_tree_read(device, "dm/uuid", uuid, sizeof(uuid)) &&
-	    strncmp(uuid, "LVM-", strlen("LVM-")) == 0 && strcmp(uuid, "LVM-clogd0") != 0) {
+	    strncmp(uuid, "LVM-", strlen("LVM-")) == 0 && strcmp(uuid, DISK_ID_INTERNAL) != 0) {
 		disk_name(&DISK_ROOTS, device, search->path);
 		add(search, search->origin);
 	}

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/shared/labels/label_scan.h"
+#include "daemons/shared/disks/disk_id.h"
 
 #include <dirent.h>
 #include <limits.h>
@@ -45,7 +46,7 @@ static bool is_candidate(const char *number, enum label_scan_scope scope)
 		return false;
 	folder_of(number, folder);
 	return !sysfs_begins_with(folder, "size", "0") &&
-	       !sysfs_begins_with(folder, "dm/uuid", "LVM-clogd0") &&
+	       !sysfs_begins_with(folder, "dm/uuid", DISK_ID_INTERNAL) &&
 	       !(scope == LABEL_SCAN_FREE && block_tree_has_holder(number)) && !is_held(number) &&
 	       !disk_scan_is_path(&DISK_ROOTS, number);
 }
