@@ -1199,7 +1199,26 @@ static void tell_legs_are_compared_beside_a_slot(struct world *world)
 	story_run_ms(world, 5000);
 }
 
-/* Slots end whenever a daemon joins, and are used again after a few first writes. */
+/* Slots end when a region goes out of sync. The header must name them until the bitmap has the marks that were only there. */
+static void tell_slots_end_under_writes(struct world *world)
+{
+	start_with_slots(world);
+	for (uint32_t round = 0; round < 8 && !world->failed; round++) {
+		uint64_t in_slot = world->counts.of[COUNT_IN_SLOT];
+
+		for (uint32_t i = 0; i < 4; i++)
+			story_write(world, 2, REGION(4 * round + i));
+		for (uint32_t i = 0; i < 4; i++)
+			story_start_write(world, 2, REGION(32 + 4 * round + i));
+		story_run_ms(world, 3);
+		daemon_push_resync(world->nodes[3]->daemon, world->mirrors[0]->uuid, 4 * round);
+		story_run_ms(world, 15000);
+		story_expect(world, world->counts.of[COUNT_IN_SLOT] > in_slot, "a slot is used");
+	}
+	story_settle(world);
+	check_legs_equal(world);
+}
+
 static void tell_slots_come_and_go(struct world *world)
 {
 	start_with_slots(world);
@@ -1343,6 +1362,12 @@ static void slots(struct settings *settings)
 {
 	no_clients(settings);
 	settings->slot_after_writes = 1;
+}
+
+static void slots_and_slow_legs(struct settings *settings)
+{
+	slots(settings);
+	settings->leg_delay_us = 20 * US_PER_MS;
 }
 
 static void busy_with_slots(struct settings *settings)
@@ -1521,6 +1546,8 @@ const struct story stories[] = {
 	 tell_blackout_with_slots, slots},
 	{"legs_are_compared_beside_a_slot", "a write that only a slot names is no difference", 3,
 	 LOG_TYPE_DISK, tell_legs_are_compared_beside_a_slot, slots},
+	STORY_WITH(slots_end_under_writes, "no mark is lost between slot and bitmap", 3,
+		   LOG_TYPE_DISK, slots_and_slow_legs),
 	{"slots_come_and_go", "a daemon restarts again and again while the others use their slots",
 	 3, LOG_TYPE_DISK, tell_slots_come_and_go, busy_with_slots},
 	{"volatile_caches", "a region is clean only after its legs are flushed", 2, LOG_TYPE_DISK,
