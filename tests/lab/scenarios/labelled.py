@@ -576,7 +576,10 @@ def labelled_survivor_is_forced_in_a_change(lab: Lab) -> None:
     """Node 1 has also lost its saved records. `up --force` ends the wait, and warns only if it has forced something."""
     mirror, node = create_with_fencing(lab), lab[1]
     assert "forced" not in mirror.up("--force")
-    writer = lose_node_2_in_a_change(mirror, lambda: lab.each(lambda one: one.dm_fail("dleg1")))
+    header = lab.disks.read("leg0", MB + LOG_OFFSET, 512)
+    # Only the log tells the next daemon of the change, and only from its next write on. The next scenario has the other case.
+    writer = lose_node_2_in_a_change(mirror, lambda: lab.each(lambda one: one.dm_fail("dleg1")),
+                                     lambda: lab.disks.read("leg0", MB + LOG_OFFSET, 512) != header)
     node.run(f"rm -r {lasting_state(node)}/*")
     start_daemon(node, lasting_state, FENCING)
     confirm_fencing(node, lab[2])
