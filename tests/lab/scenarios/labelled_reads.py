@@ -90,7 +90,9 @@ def node_reads_the_leg_that_it_prefers(lab: Lab) -> None:
     assert leg_that_is_read(two) == "dleg1"
 
     one.clogctl("resync-limit", "64K")
-    wait_until(lambda: mirror.status(two)["dirty"] == 0, "the marks of the first resync have ended")
+    # A node's first writes after a resync make clogd reload its table. If it died in that suspend, it would leave no marks.
+    three.run(f"dd if=/dev/zero of={mirror.path} bs=4k seek=1024 count=16 oflag=direct")
+    wait_until(lambda: mirror.status(two)["dirty"] == 0, "these marks and those of the first resync have ended")
     three.start_fio(mirror.path, rw="randwrite", offset="4M", size="8M", runtime=60, time_based=1, rate_iops=100)
     wait_until(lambda: mirror.status(two)["dirty"] > 8, "the third node writes")
     three.power_off()
