@@ -160,6 +160,9 @@ class Fencing:
     def __exit__(self, *_exception) -> None:
         self._over.set()
         self._thread.join()
+        # A request that was held would switch off a node of the next scenario.
+        for name in os.listdir(self.directory):
+            os.unlink(os.path.join(self.directory, name))
 
     def _serve(self) -> None:
         nodes = {node.name: node for node in self.lab.nodes}
