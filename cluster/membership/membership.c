@@ -371,16 +371,6 @@ bool membership_is_settled(const struct membership *membership)
 	return membership->member_count > 0 && !membership->is_exchanging;
 }
 
-struct nodelist membership_list_refused(const struct membership *membership)
-{
-	struct nodelist refused = {0};
-
-	for (size_t i = 0; i < membership->member_count; i++)
-		if (membership->members[i].is_too_old)
-			nodelist_add(&refused, membership->members[i].node);
-	return refused;
-}
-
 bool membership_is_in_exchange(const struct membership *membership)
 {
 	return membership->is_exchanging;

@@ -18,6 +18,16 @@ void membership_update_accepted(struct membership *membership)
 			nodelist_add(&membership->accepted, membership->members[i].node);
 }
 
+struct nodelist membership_list_refused(const struct membership *membership)
+{
+	struct nodelist refused = {0};
+
+	for (size_t i = 0; i < membership->member_count; i++)
+		if (membership->members[i].is_too_old)
+			nodelist_add(&refused, membership->members[i].node);
+	return refused;
+}
+
 bool membership_is_live(const struct membership *membership)
 {
 	/* Cut off, it may be the authority yet, but the state exchange has to say so first. */
