@@ -112,6 +112,8 @@ void ctl_socket_close(struct ctl_socket *listener)
 	(void)unlink(listener->path);
 	(void)qb_loop_poll_del(listener->loop, listener->descriptor);
 	close(listener->descriptor);
-	while (listener->clients->first)
-		end((struct connection *)listener->clients->first);
+	for (struct ctl_client *client = listener->clients->first, *next; client; client = next) {
+		next = client->next;
+		end((struct connection *)client);
+	}
 }
