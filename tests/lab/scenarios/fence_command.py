@@ -237,6 +237,8 @@ def events_are_mailed_once(lab: Lab) -> None:
     mirror = cluster.mirror
     lab.each(lambda node: node.run("dmsetup suspend --nolockfs dleg1"))
     waiting = Stripe(mirror.path, NEVER_ACKNOWLEDGED, 40, 1).start_write(lab[2])
+    # Each node reads the label. One that noticed the hang only when it had ended elsewhere would rightly report another.
+    wait_until(lambda: [disk["nodes"] for disk in mirror.status(lab[1])["hanging"]] == [[1, 2, 3]], "it hangs on all nodes", 60)
     cluster.expect_mails("disk-hangs: data")
     lab.each(lambda node: node.dm_resume("dleg1"))
     assert waiting.wait().error == 0
