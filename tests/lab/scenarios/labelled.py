@@ -571,15 +571,25 @@ def create_with_fencing(lab: Lab) -> LabelledMirror:
     return mirror
 
 
+def fail_leg_and_show_it_in_the_log(mirror: LabelledMirror) -> None:
+    """A daemon without records learns of a change only from the log's header. Node 1 must not suspend the mirror before that is
+    written: the next log writer would write the header last, and so not at all while a leg fails."""
+    lab, node = mirror.lab, mirror.lab[1]
+    header = lab.disks.read("leg0", MB + LOG_OFFSET, 512)
+    node.run("dmsetup load data --table '0 8 zero'")    # holds up the change
+    lab.each(lambda one: one.dm_fail("dleg1"))
+    wait_until(lambda: mirror.status(node)["degraded"], "the change is decided")
+    node.start(f"dd if=/dev/zero of={mirror.path} bs=4k seek=2048 count=1 oflag=direct")
+    wait_until(lambda: lab.disks.read("leg0", MB + LOG_OFFSET, 512) != header, "the log shows the change")
+    node.run("dmsetup clear data")
+
+
 @scenario(**NEEDS | {"nodes": 2}, timeout=240)
 def labelled_survivor_is_forced_in_a_change(lab: Lab) -> None:
     """Node 1 has also lost its saved records. `up --force` ends the wait, and warns only if it has forced something."""
     mirror, node = create_with_fencing(lab), lab[1]
     assert "forced" not in mirror.up("--force")
-    header = lab.disks.read("leg0", MB + LOG_OFFSET, 512)
-    # Only the log tells the next daemon of the change, and only from its next write on. The next scenario has the other case.
-    writer = lose_node_2_in_a_change(mirror, lambda: lab.each(lambda one: one.dm_fail("dleg1")),
-                                     lambda: lab.disks.read("leg0", MB + LOG_OFFSET, 512) != header)
+    writer = lose_node_2_in_a_change(mirror, lambda: fail_leg_and_show_it_in_the_log(mirror))
     node.run(f"rm -r {lasting_state(node)}/*")
     start_daemon(node, lasting_state, FENCING)
     confirm_fencing(node, lab[2])

@@ -405,8 +405,7 @@ def san_nodes_have_quorum_in_turn(lab: Lab) -> None:
     lab.power_off()
 
 
-def lose_node_2_in_a_change(mirror: ClusterMirror, fail_leg: Callable[[], object],
-                            is_far_enough: Callable[[], bool] = lambda: True) -> Handle:
+def lose_node_2_in_a_change(mirror: ClusterMirror, fail_leg: Callable[[], object]) -> Handle:
     """Leaves node 1 with the mirror suspended and without a daemon. Returns a write that waits there."""
     lab, node = mirror.lab, mirror.lab[1]
     # A table that was loaded by hand keeps node 2 from following the change.
@@ -416,7 +415,6 @@ def lose_node_2_in_a_change(mirror: ClusterMirror, fail_leg: Callable[[], object
     device = f"{mirror.name}-clogd-write" if mirror.is_always_split else mirror.name
     # Under its lock: a mere reload suspends it too, and the kernel shows a suspend before clogd has heard of its end.
     wait_until(lambda: "SUSPENDED" in node.run(f"{table_lock(device)} dmsetup info {device}").out, "the change has begun")
-    wait_until(is_far_enough, "the change is far enough")
     node.kill_clogd()
     lab[2].power_off()
     lab.wait_quorate([1])
