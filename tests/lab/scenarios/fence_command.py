@@ -15,6 +15,7 @@ from lablib.node import Node
 from lablib.programs import pacemaker
 from lablib.programs.pacemaker import Fencing
 from lablib.scenario import scenario
+from scenarios.hangs import wait_hanging
 
 PROJECT = os.path.normpath(os.path.join(LAB_FILES, "..", ".."))
 CLOGD_FENCE = f"{PROJECT}/tools/clogd-fence"
@@ -236,12 +237,13 @@ def events_are_mailed_once(lab: Lab) -> None:
     cluster = Cluster(lab).start(power_switch("/nowhere"))
     mirror = cluster.mirror
     lab.each(lambda node: node.run("dmsetup suspend --nolockfs dleg1"))
-    waiting = Stripe(mirror.path, NEVER_ACKNOWLEDGED, 40, 1).start_write(lab[2])
-    # Each node reads the label. One that noticed the hang only when it had ended elsewhere would rightly report another.
-    wait_until(lambda: [disk["nodes"] for disk in mirror.status(lab[1])["hanging"]] == [[1, 2, 3]], "it hangs on all nodes", 60)
+    # A node that noticed the hang only when it had ended elsewhere would rightly report another. So all have to notice it
+    # first, and a node looks for hanging disks only when its own I/O stalls.
+    writes = [Stripe(mirror.path, NEVER_ACKNOWLEDGED, 40 + place, 1).start_write(node) for place, node in enumerate(lab.nodes)]
+    wait_hanging(mirror, {2: [1, 2, 3]})
     cluster.expect_mails("disk-hangs: data")
     lab.each(lambda node: node.dm_resume("dleg1"))
-    assert waiting.wait().error == 0
+    assert all(write.wait().error == 0 for write in writes)
     fail_disk(lab, "leg1")
     mirror.write(lab[3])
     cluster.expect_mails("disk-hangs: data", "mirror-degraded: data")
