@@ -78,9 +78,9 @@ int main(int argc, char **argv)
 	struct options options;
 	int error;
 
-	if (argc > 1 && strcmp(argv[1], HELPER_OPTION) == 0) {
+	if (argc == 4 && strcmp(argv[1], HELPER_OPTION) == 0) {
 		device_dm_init();
-		return -helper_run(argc, argv, NULL);
+		return -helper_run_by_name(argv[2], argv[3]);
 	}
 	if (argc > 1 && strcmp(argv[1], LAUNCHER_OPTION) == 0) {
 		device_dm_init();

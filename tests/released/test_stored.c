@@ -578,7 +578,6 @@ static void the_published_files_of_a_labelled_mirror_are_read(void **state)
 	assert_true(label_file_load(LABELLED_UUID, &record));
 	assert_true(label_file_follow_daemon(&record));
 	assert_is_newest_record(&record);
-	assert_int_equal(label_file_load_preferred(LABELLED_UUID), 1);
 	assert_true(next_table_load(LABELLED_UUID, 2, &next));
 	assert_int_equal(next.base_id, 1);
 	assert_string_equal(next.leaving[LEGS_LOG_PLACE], STALE_ID LABEL_LOG_SUFFIX);

@@ -122,14 +122,15 @@ int device_dm_clear(const struct device_entry *entry)
 
 static int cycle(const char *name, const char *typed, const char *busy)
 {
-	char *argv[] = {HELPER_SUSPEND_RESUME, "LVM-log", "253:1", "/nowhere", NULL};
+	const struct helper_request request = {HELPER_SUSPEND_RESUME, "LVM-log",
+					       .device.known.mirror = {253, 1}};
 
 	device = (struct device_state){0};
 	text_append(device.name, sizeof(device.name), "%s", name);
 	text_append(device.typed, sizeof(device.typed), "%s", typed);
 	locked_by_others = busy;
 	done[0] = '\0';
-	return -device_child_act(argv);
+	return -device_child_act(&request);
 }
 
 static void both_spellings_of_a_name_are_locked_first(void **state)
@@ -152,15 +153,16 @@ static void a_mirror_that_is_locked_by_either_is_left_alone(void **state)
 
 static void a_device_that_cannot_be_asked_may_be_live(void **state)
 {
-	char *argv[] = {HELPER_LIVE, "LVM-log", "253:1", "/nowhere", NULL};
+	const struct helper_request request = {HELPER_LIVE, "LVM-log",
+					       .device.known.mirror = {253, 1}};
 
 	(void)state;
 	state_error = -ENOMEM;
-	assert_int_equal(-device_child_act(argv), ENOMEM);
+	assert_int_equal(-device_child_act(&request), ENOMEM);
 	state_error = -ENXIO;
-	assert_int_equal(-device_child_act(argv), 0);
+	assert_int_equal(-device_child_act(&request), 0);
 	state_error = 0;
-	assert_int_equal(-device_child_act(argv), EEXIST);
+	assert_int_equal(-device_child_act(&request), EEXIST);
 }
 
 int main(void)

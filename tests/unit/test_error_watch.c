@@ -74,11 +74,12 @@ int __wrap_ioctl(int descriptor, unsigned long request, struct dm_ioctl *answer)
 	return 0;
 }
 
-int device_helper_ask(const char *const *words, struct bytes_buffer *answer)
+int device_helper_ask(const struct helper_request *request, struct bytes_buffer *answer)
 {
 	text_append(world.asked, sizeof(world.asked), "[");
-	for (size_t i = 1; words[i]; i++)
-		text_append(world.asked, sizeof(world.asked), "%s%s", i > 1 ? " " : "", words[i]);
+	for (size_t i = 0; request->names[i]; i++)
+		text_append(world.asked, sizeof(world.asked), "%s%s", i ? " " : "",
+			    request->names[i]);
 	text_append(world.asked, sizeof(world.asked), "]");
 	bytes_put_raw(answer, &(struct device_entry){.uuid = "uuid"}, sizeof(struct device_entry));
 	return world.helper_error;

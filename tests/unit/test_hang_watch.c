@@ -47,9 +47,9 @@ void io_stalls_free(struct io_stalls *stalls)
 	(void)stalls;
 }
 
-int device_helper_ask(const char *const *words, struct bytes_buffer *answer)
+int device_helper_ask(const struct helper_request *request, struct bytes_buffer *answer)
 {
-	(void)words, (void)answer;
+	(void)request, (void)answer;
 	return 0;
 }
 

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <argz.h>
 #include <cmocka.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -19,6 +20,7 @@
 
 #include "common/text_append.h"
 #include "daemons/clogd/process/launcher.h"
+#include "daemons/shared/process_title.h"
 
 #define TEXT_SIZE    512
 #define DESCRIPTORS  64
@@ -59,10 +61,15 @@ static int meet(const char *path, const char *end)
 	return close(open(path, *end == 'r' ? O_RDONLY : O_WRONLY));
 }
 
-static int be_helper(int argc, char **argv, struct bytes_buffer *answer)
+/* A request is a few words, with a null byte after each. */
+static int be_helper(void *request, size_t size, struct bytes_buffer *answer)
 {
+	int argc = (int)argz_count(request, size);
 	char line[TEXT_SIZE] = "";
+	char *argv[8];
 
+	argz_extract(request, size, argv);
+	process_title_set(request, size);
 	if (strcmp(argv[0], "fail") == 0)
 		return -(int)strtol(argv[1], NULL, 10);
 	if (strcmp(argv[0], "die") == 0)
@@ -81,14 +88,19 @@ static int be_helper(int argc, char **argv, struct bytes_buffer *answer)
 		for (int i = 1; i < argc; i++)
 			text_append(line, sizeof(line), "[%s]", argv[i]);
 	bytes_put_raw(answer, line, strlen(line));
-	return argv[argc] ? -EINVAL : 0;
+	return (uintptr_t)request % _Alignof(max_align_t) ? -EINVAL : 0;
 }
 
 static int ask_into(char answer[TEXT_SIZE], const char *const *arguments)
 {
 	struct bytes_buffer bytes = {0};
-	int result = launcher_run(arguments, MOST_PATIENT, &bytes);
+	struct bytes_buffer request = {0};
+	int result;
 
+	for (; *arguments; arguments++)
+		bytes_put_raw(&request, *arguments, strlen(*arguments) + 1);
+	result = launcher_run(request.data, request.size, MOST_PATIENT, &bytes);
+	bytes_free(&request);
 	bytes_put_u8(&bytes, '\0');
 	memcpy(answer, bytes.data, bytes.size);
 	bytes_free(&bytes);
@@ -166,16 +178,9 @@ static void a_killed_launcher_is_replaced_and_its_helpers_finish(void **state)
 
 static void too_much_is_refused(void **state)
 {
-	static char longest[LAUNCHER_ARGUMENTS_BYTES];
-	const char *many[LAUNCHER_ARGUMENTS_MAX + 2] = {"fail"};
+	static char longest[LAUNCHER_REQUEST_BYTES];
 
 	(void)state;
-	for (size_t i = 1; i <= LAUNCHER_ARGUMENTS_MAX; i++)
-		many[i] = "5";
-	assert_int_equal(ask_into(text, many), -E2BIG);
-	many[LAUNCHER_ARGUMENTS_MAX] = NULL;
-	assert_int_equal(ask_into(text, many), -5);
-
 	memset(longest, '0', sizeof(longest) - sizeof("fail"));
 	assert_int_equal(ASK("fail", longest), -E2BIG);
 	assert_int_equal(ASK("fail", longest + 1), 0);

@@ -23,9 +23,15 @@
 #include "daemons/shared/labels/device_find.h"
 #include "daemons/shared/labels/label_member.h"
 
-#define UUID   "LVM-log"
-#define WAYS   "253:1 0 0 253:2 0 0"
-#define WANTED "1:7:2:0,1" /* helper_actions.h: number 7, instead of the administrator's 1 */
+#define UUID "LVM-log"
+#define WAYS "253:1 0 0 253:2 0 0"
+
+/* The two legs under this device-set number. The administrator's table has number 1. */
+#define BOTH_LEGS(id, complete_legs) \
+	((struct legs_layout){       \
+		.devices_id = (id), .count = 2, .complete = (complete_legs), .places = {0, 1}})
+#define WANTED    BOTH_LEGS(7, 2)
+#define SAME_LEGS ((struct legs_layout){0})
 
 /* Devices as device-mapper has them; "" where there is no such table. */
 static struct device {
@@ -142,27 +148,6 @@ int dm_table_status(const char *name, struct dm_table *table)
 	return -EIO;
 }
 
-bool label_file_load_entry(const char *uuid, struct legs_entry *entry)
-{
-	(void)entry;
-	fail_msg("the entry of %s is read", uuid);
-	return false;
-}
-
-int label_file_load_preferred(const char *uuid)
-{
-	fail_msg("the preferred leg of %s is read", uuid);
-	return -1;
-}
-
-bool disk_set_file_load(const char *uuid, struct disk_set *set, uint32_t *node)
-{
-	*set = (struct disk_set){0};
-	*node = 0;
-	fail_msg("the disk set of %s is read", uuid);
-	return false;
-}
-
 int dm_table_suspend(const char *name)
 {
 	find(name)->suspended = true;
@@ -238,10 +223,10 @@ int next_table_find_configured(const char *uuid, uint32_t devices_id, struct dm_
 	return 0;
 }
 
-int next_table_derive(const char *uuid, uint32_t devices_id, const struct dm_table *live)
+int next_table_derive(const char *uuid, const struct disk_set *set, const struct dm_table *live)
 {
 	(void)uuid;
-	(void)devices_id;
+	(void)set;
 	(void)live;
 	return -ENODATA;
 }
@@ -253,11 +238,12 @@ bool next_table_load(const char *uuid, uint32_t devices_id, struct next_table *n
 	return grown_sectors;
 }
 
-uint64_t next_table_wanted_sectors(const char *uuid, const struct next_table *next,
-				   uint64_t live_sectors)
+uint64_t next_table_wanted_sectors(const char *uuid, const struct disk_set *set,
+				   const struct next_table *next, uint64_t live_sectors)
 {
 	(void)uuid;
 	(void)next;
+	(void)set;
 	(void)live_sectors;
 	return grown_sectors;
 }
@@ -268,10 +254,12 @@ void next_table_move_disks(const char *uuid, const struct next_table *next)
 	(void)next;
 }
 
-bool legs_child_attach_members(const char *uuid, const char *name, const struct disk_list *disks)
+bool legs_child_attach_members(const char *uuid, const struct disk_set *set, const char *name,
+			       const struct disk_list *disks)
 {
 	(void)uuid;
 	(void)name;
+	(void)set;
 	(void)disks;
 	return false;
 }
@@ -281,9 +269,10 @@ void legs_child_detach_former(const struct next_table *next)
 	(void)next;
 }
 
-int legs_child_plan_repair(const char *uuid, struct auto_repair *repair)
+int legs_child_plan_repair(const char *uuid, const struct own_record *own,
+			   struct auto_repair *repair)
 {
-	(void)uuid, (void)repair;
+	(void)uuid, (void)own, (void)repair;
 	return -ENOSYS;
 }
 
@@ -348,19 +337,15 @@ static struct dm_table mirror_of(unsigned int devices_id)
 }
 
 /* 0, or a positive errno. */
-static int call(const char *action, const char *layout)
+static int call(enum helper_action action, struct legs_layout layout)
 {
-	char words[][32] = {"", UUID, "", "0"};
-	char *argv[ARRAY_SIZE(words) + 1] = {0};
+	const struct helper_request request = {action, UUID,
+					       .legs = {.configured_id = 1, .layout = layout}};
 
-	(void)snprintf(words[0], sizeof(words[0]), "%s", action);
-	(void)snprintf(words[2], sizeof(words[2]), "%s", layout);
-	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-		argv[i] = words[i];
-	return -legs_child_act(argv);
+	return -legs_child_act(&request);
 }
 
-static int use(const char *layout)
+static int use(struct legs_layout layout)
 {
 	return call(HELPER_USE, layout);
 }
@@ -390,11 +375,11 @@ static void the_table_that_was_asked_for_is_used(void **state)
 
 static void the_same_table_is_used_anew(void **state)
 {
-	struct dm_table table = mirror_of(3);
+	struct dm_table table = mirror_of(1);
 
 	(void)state;
 	suspend_with(&table, &table);
-	assert_int_equal(use("3"), 0);
+	assert_int_equal(use(SAME_LEGS), 0);
 	assert_false(find("m")->suspended);
 }
 
@@ -455,14 +440,14 @@ static void writes_that_are_held_below_get_the_new_table_before_the_ways_are_joi
 	find("m-clogd-write")->live = mirror_of(7);
 	kept = usual;
 	holds_writes = true;
-	assert_int_equal(call(HELPER_CHANGE, "1:1:2:0,1"), 0);
+	assert_int_equal(call(HELPER_CHANGE, BOTH_LEGS(1, 2)), 0);
 	assert_true(find("m-clogd-write")->suspended && !find("m")->suspended);
-	assert_int_equal(use("1:1:2:0,1"), 0);
+	assert_int_equal(use(BOTH_LEGS(1, 2)), 0);
 	assert_string_equal(find("m")->live.type, "delay");
 	assert_string_equal(find("m-clogd-write")->live.parameters, usual.parameters);
 	holds_writes = false;
-	assert_int_equal(call(HELPER_CHANGE, "1:1:2:0,1"), 0);
-	assert_int_equal(use("1:1:2:0,1"), 0);
+	assert_int_equal(call(HELPER_CHANGE, BOTH_LEGS(1, 2)), 0);
+	assert_int_equal(use(BOTH_LEGS(1, 2)), 0);
 	assert_string_equal(find("m")->live.parameters, usual.parameters);
 	assert_string_equal(find("m-clogd-write")->live.type, "");
 }
@@ -475,9 +460,9 @@ static void a_mirror_that_was_left_behind_does_not_count(void **state)
 	is_changing = false;
 	kept = find("m")->live = mirror_of(1);
 	find("m-clogd-write")->live = mirror_of(7);
-	assert_int_equal(call(HELPER_CHANGE, "1:7:1:0,1"), 0);
+	assert_int_equal(call(HELPER_CHANGE, BOTH_LEGS(7, 1)), 0);
 	assert_true(find("m")->suspended);
-	assert_int_equal(use("1:7:1:0,1"), 0);
+	assert_int_equal(use(BOTH_LEGS(7, 1)), 0);
 	assert_string_equal(find("m")->live.type, "delay");
 }
 
@@ -492,8 +477,8 @@ static void a_reload_in_the_middle_of_a_change_keeps_its_length(void **state)
 	find("m-clogd-write")->live = mirror_of(5);
 	find("m-clogd-write")->loaded = mirror_of(7);
 	find("m-clogd-write")->suspended = true;
-	assert_int_equal(call(HELPER_CHANGE, "1:7:1:0,1"), 0);
-	assert_int_equal(use("1:7:1:0,1"), 0);
+	assert_int_equal(call(HELPER_CHANGE, BOTH_LEGS(7, 1)), 0);
+	assert_int_equal(use(BOTH_LEGS(7, 1)), 0);
 	assert_string_equal(find("m")->live.type, "delay");
 	assert_int_equal(kept.length_sectors, 2048);
 	for (size_t i = 0; i < ARRAY_SIZE(devices); i++) {
@@ -524,12 +509,12 @@ static void a_table_with_the_wanted_number_is_noticed_if_it_has_yet_to_grow(void
 	forget_tables(false);
 	is_changing = false;
 	kept = find("m")->live = mirror_of(1);
-	assert_int_equal(call(HELPER_LOOK, "1:1:2:0,1"), 0);
+	assert_int_equal(call(HELPER_LOOK, BOTH_LEGS(1, 2)), 0);
 	grown_sectors = 2048;
-	assert_int_equal(call(HELPER_LOOK, "1:1:2:0,1"), ESTALE);
-	assert_int_equal(call(HELPER_CHANGE, "1:1:2:0,1"), 0);
-	assert_int_equal(use("1:1:2:0,1"), 0);
-	assert_int_equal(call(HELPER_LOOK, "1:1:2:0,1"), 0);
+	assert_int_equal(call(HELPER_LOOK, BOTH_LEGS(1, 2)), ESTALE);
+	assert_int_equal(call(HELPER_CHANGE, BOTH_LEGS(1, 2)), 0);
+	assert_int_equal(use(BOTH_LEGS(1, 2)), 0);
+	assert_int_equal(call(HELPER_LOOK, BOTH_LEGS(1, 2)), 0);
 	grown_sectors = 0;
 }
 
@@ -570,10 +555,10 @@ static void a_mirror_that_is_removed_meanwhile_is_not_made_anew(void **state)
 	/* From one mirror to two ways, as both legs are in use and one lacks data; back; to another mirror. */
 	const struct {
 		const struct dm_table *user, *write;
-		const char *layout;
+		struct legs_layout layout;
 	} changes[] = {
-		{&usual, NULL, "1:7:1:0,1"},
-		{&ways, &other, "1:1:2:0,1"},
+		{&usual, NULL, BOTH_LEGS(7, 1)},
+		{&ways, &other, BOTH_LEGS(1, 2)},
 		{&usual, NULL, WANTED},
 	};
 

@@ -74,21 +74,18 @@ static int start_without_identities(void **state)
 }
 
 /* This node is node 1. */
-static int publish(struct disk_set_id ids[3])
+static void know_disks(struct disk_set_id ids[3])
 {
-	struct disk_set set = {
+	static struct disk_set_id kept[3];
+
+	memcpy(kept, ids, sizeof(kept));
+	request.record.node = 1;
+	request.record.disks = (struct disk_set){
 		.shape = {.devices_id = 5, .count = 2, .has_log = true, .size_sectors = 8},
 		.generation = 1,
-		.ids = ids,
+		.ids = kept,
 		.id_count = 3,
 	};
-	struct bytes_buffer buffer = {0};
-	int error;
-
-	disk_set_save(&set, 1, &buffer);
-	error = disk_set_file_publish("m", buffer.data, buffer.size);
-	bytes_free(&buffer);
-	return error;
 }
 
 static int start(void **state)
@@ -101,7 +98,8 @@ static int start(void **state)
 	fake_sysfs_disk("8:0", A);
 	fake_sysfs_disk("8:16", B);
 	fake_sysfs_disk("8:32", LOG);
-	return publish(ids);
+	know_disks(ids);
+	return 0;
 }
 
 /* As legs_child_find() does with this live table. */
@@ -256,7 +254,7 @@ static void an_unknown_disk_does_not_replace_a_live_leg(void **state)
 	struct disk_set_id ids[] = {{0, 2, "t10.a"}, {1, 2, "t10.b"}, {LEGS_LOG_PLACE, 2, "t10.l"}};
 
 	(void)state;
-	assert_int_equal(publish(ids), 0);
+	know_disks(ids);
 	fake_sysfs_unplug("8:0");
 	fake_sysfs_unplug("8:16");
 	fake_sysfs_unplug("8:32");

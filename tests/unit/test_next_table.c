@@ -25,19 +25,16 @@ static const struct next_table replacement = {
 	.paths.paths = {"/dev/b", "/dev/c"},
 };
 
-static void publish(uint32_t devices_id, uint64_t size_sectors, size_t id_count)
+/* The cluster's disk set. */
+static const struct disk_set *agreed(uint32_t devices_id, uint64_t size_sectors, size_t id_count)
 {
-	struct disk_set_id ids[] = {{0, 1, "naa.1"}, {1, 1, "naa.2"}, {2, 1, "naa.3"}};
-	const struct disk_set set = {.shape = {devices_id, .count = 3, .spares = 1,
-					       .size_sectors = size_sectors},
-				     .generation = 1,
-				     .ids = ids,
-				     .id_count = id_count};
-	struct bytes_buffer buffer = {0};
+	static struct disk_set_id ids[] = {{0, 1, "naa.1"}, {1, 1, "naa.2"}, {2, 1, "naa.3"}};
+	static struct disk_set set = {.generation = 1, .ids = ids};
 
-	disk_set_save(&set, 1, &buffer);
-	assert_int_equal(disk_set_file_publish(UUID, buffer.data, buffer.size), 0);
-	bytes_free(&buffer);
+	set.shape = (struct mirror_shape){devices_id, .count = 3, .spares = 1,
+					  .size_sectors = size_sectors};
+	set.id_count = id_count;
+	return &set;
 }
 
 static void a_table_counts_only_when_it_is_adopted_and_agreed(void **state)
@@ -64,10 +61,8 @@ static void a_table_counts_only_when_it_is_adopted_and_agreed(void **state)
 	assert_string_equal(paths.paths[1], "/dev/c");
 
 	assert_true(next_table_load(UUID, 6, &next));
-	publish(6, 1024, 0);
-	assert_int_equal(next_table_agreed_sectors(UUID, &next), 0);
-	publish(6, 2048, 0);
-	assert_int_equal(next_table_agreed_sectors(UUID, &next), 2048);
+	assert_int_equal(next_table_agreed_sectors(agreed(6, 1024, 0), &next), 0);
+	assert_int_equal(next_table_agreed_sectors(agreed(6, 2048, 0), &next), 2048);
 }
 
 static void a_size_is_owed_only_until_the_table_has_had_it(void **state)
@@ -75,15 +70,20 @@ static void a_size_is_owed_only_until_the_table_has_had_it(void **state)
 	(void)state;
 	assert_int_equal(next_table_stage(UUID, 1, &replacement), 0);
 	assert_int_equal(next_table_adopt(UUID, 1), 0);
-	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 1024), 0);
-	publish(6, 2048, 0);
-	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 1024), 2048);
-	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 1024), 2048);
-	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 2048), 2048);
-	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 1024), 1024);
+	assert_int_equal(next_table_wanted_sectors(UUID, agreed(5, 1024, 0), &replacement, 1024),
+			 0);
+	assert_int_equal(next_table_wanted_sectors(UUID, agreed(6, 2048, 0), &replacement, 1024),
+			 2048);
+	assert_int_equal(next_table_wanted_sectors(UUID, agreed(6, 2048, 0), &replacement, 1024),
+			 2048);
+	assert_int_equal(next_table_wanted_sectors(UUID, agreed(6, 2048, 0), &replacement, 2048),
+			 2048);
+	assert_int_equal(next_table_wanted_sectors(UUID, agreed(6, 2048, 0), &replacement, 1024),
+			 1024);
 	/* It grows again. */
 	assert_int_equal(next_table_adopt(UUID, 1), 0);
-	assert_int_equal(next_table_wanted_sectors(UUID, &replacement, 1024), 2048);
+	assert_int_equal(next_table_wanted_sectors(UUID, agreed(6, 2048, 0), &replacement, 1024),
+			 2048);
 }
 
 static void what_is_known_of_a_disk_moves_with_it_once(void **state)
@@ -109,16 +109,14 @@ static void a_node_that_did_not_vote_needs_all_identities(void **state)
 	struct dm_table table;
 
 	(void)state;
-	publish(6, 2048, 2);
-	assert_int_equal(next_table_derive(UUID, 6, &live), -ENODATA);
-	publish(6, 2048, 3);
-	assert_int_equal(next_table_derive(UUID, 7, &live), -ENODATA);
-	assert_int_equal(next_table_derive(UUID, 6, &live), 0);
+	assert_int_equal(next_table_derive(UUID, agreed(6, 2048, 2), &live), -ENODATA);
+	assert_int_equal(next_table_derive(UUID, agreed(6, 2048, 3), &live), 0);
+	assert_int_equal(next_table_find_configured(UUID, 7, &table), -ENODATA);
 	assert_int_equal(next_table_find_configured(UUID, 6, &table), 0);
 	assert_string_equal(table.parameters, "userspace 5 uuid-m clustered-core 1024 devices:6 "
 					      "spare:0:0 2 0:0 0 0:0 0 1 handle_errors");
 	strstr(live.parameters, "8:16 0")[5] = '8';
-	assert_int_equal(next_table_derive(UUID, 6, &live), -ENODATA);
+	assert_int_equal(next_table_derive(UUID, agreed(6, 2048, 3), &live), -ENODATA);
 }
 
 static void the_words_of_the_log_are_switched(void **state)

@@ -232,6 +232,8 @@ bool label_is_proof(const struct label_record *newest, const struct label_group 
 bool label_follow(struct label_record *record, const struct disk_set *set,
 		  const struct legs_entry *entry)
 {
+	if (!set->shape.devices_id)
+		return false;
 	if (entry->epoch &&
 	    (entry->configured_id != set->shape.devices_id ||
 	     entry->configured != set->shape.count || entry->spares != set->shape.spares))

@@ -52,7 +52,7 @@ uint16_t label_find_erased_log(const struct label_record *newest, const struct l
 /* The labels alone prove that `newest` is the last layout that was used. */
 bool label_is_proof(const struct label_record *newest, const struct label_group *group);
 
-/* Gives `record` the cluster's disks and legs; `entry` may have epoch 0. False: they do not belong together. */
+/* Gives `record` the cluster's disks and legs; `entry` may have epoch 0. False: the set is empty, or the two do not belong together. */
 bool label_follow(struct label_record *record, const struct disk_set *set,
 		  const struct legs_entry *entry);
 /* Whether a disk gets the record `next`, which follows the newest one. The others must keep what shows their state. */

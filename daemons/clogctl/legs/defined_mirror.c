@@ -99,7 +99,7 @@ static void find_last(struct defined_mirror *mirror)
 	uint64_t agreed_sectors = 0;
 
 	if (next_table_load(mirror->uuid, mirror->shape.devices_id, &mirror->last))
-		agreed_sectors = next_table_agreed_sectors(mirror->uuid, &mirror->last);
+		agreed_sectors = next_table_agreed_sectors(&mirror->set, &mirror->last);
 	if (mirror->shape.size_sectors < agreed_sectors)
 		mirror->shape.size_sectors = agreed_sectors;
 	if (!agreed_sectors || mirror->last.base_id == mirror->last.devices_id)

@@ -3,8 +3,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,10 +23,8 @@ struct task {
 	struct devices *devices;
 	struct lane lane;
 	struct task *next;            /* in one of the lists of struct devices */
-	const char *action;           /* helper_actions.h */
-	enum device_change_kind kind; /* if that is a change */
-	char devices_id[16];          /* for DEVICE_SUSPEND and DEVICE_RESUME */
-	struct device_entry entry;    /* the name is empty if the device must be searched for */
+	enum device_change_kind kind; /* if the request is for a change */
+	struct helper_request request;
 	int result;
 };
 
@@ -79,8 +75,7 @@ static void run_task(struct work *work)
 {
 	struct task *task = (struct task *)work;
 
-	task->result = device_helper_run(task->action, &task->entry,
-					 *task->devices_id ? task->devices_id : NULL);
+	task->result = device_helper_ask_one(&task->request, NULL, 0);
 }
 
 static void run_scan(struct work *work)
@@ -104,7 +99,7 @@ static void count_cycle(struct devices *devices, int result)
 
 static struct task *find_task(struct task *list, const char *uuid)
 {
-	while (list && strcmp(list->entry.uuid, uuid) != 0)
+	while (list && strcmp(list->request.uuid, uuid) != 0)
 		list = list->next;
 	return list;
 }
@@ -124,7 +119,7 @@ static void done_change(struct work *work)
 	if (!device_change_is_lasting(task->kind))
 		count_cycle(devices, task->result);
 	remove_task(&devices->changes_under_way, task);
-	devices->settings.changed(devices->settings.context, task->entry.uuid, task->kind,
+	devices->settings.changed(devices->settings.context, task->request.uuid, task->kind,
 				  task->result);
 	free(task);
 }
@@ -145,7 +140,7 @@ static void done_read(struct work *work)
 	struct devices *devices = task->devices;
 
 	remove_task(&devices->reads, task);
-	devices->settings.errors_read(devices->settings.context, task->entry.uuid, task->result);
+	devices->settings.errors_read(devices->settings.context, task->request.uuid, task->result);
 	free(task);
 }
 
@@ -155,7 +150,7 @@ static void done_find(struct work *work)
 	struct devices *devices = task->devices;
 
 	remove_task(&devices->finds, task);
-	devices->settings.live_found(devices->settings.context, task->entry.uuid, task->result);
+	devices->settings.live_found(devices->settings.context, task->request.uuid, task->result);
 	free(task);
 }
 
@@ -205,19 +200,19 @@ static struct task *new_task(struct devices *devices, const char *uuid)
 	const struct device_entry *known = device_list_find(&devices->known, uuid);
 
 	task->devices = devices;
+	ulog_uuid_copy(task->request.uuid, uuid);
 	if (known)
-		task->entry = *known;
-	else
-		(void)snprintf(task->entry.uuid, sizeof(task->entry.uuid), "%s", uuid);
+		task->request.device.known.mirror =
+			(struct write_cache_device){known->major_number, known->minor_number};
 	return task;
 }
 
-static void submit_task(struct task *task, struct task **list, const char *action,
+static void submit_task(struct task *task, struct task **list, enum helper_action action,
 			void (*done)(struct work *work))
 {
 	task->next = *list;
 	*list = task;
-	task->action = action;
+	task->request.action = action;
 	task->work.run = run_task;
 	task->work.done = done;
 	workers_submit(task->devices->settings.workers, &task->lane, &task->work);
@@ -225,14 +220,14 @@ static void submit_task(struct task *task, struct task **list, const char *actio
 
 /* The list must have no task for this log. */
 static void start_task(struct devices *devices, struct task **list, const char *uuid,
-		       const char *action, void (*done)(struct work *work))
+		       enum helper_action action, void (*done)(struct work *work))
 {
 	submit_task(new_task(devices, uuid), list, action, done);
 }
 
 void device_change(struct devices *devices, const char *uuid, struct device_change change)
 {
-	static const char *const actions[] = {
+	static const enum helper_action actions[] = {
 		[DEVICE_SUSPEND] = HELPER_SUSPEND,
 		[DEVICE_RESUME] = HELPER_RESUME,
 		[DEVICE_RELOAD] = HELPER_RELOAD,
@@ -242,9 +237,7 @@ void device_change(struct devices *devices, const char *uuid, struct device_chan
 
 	assert(!find_task(devices->changes_under_way, uuid));
 	task->kind = change.kind;
-	if (device_change_is_lasting(change.kind))
-		(void)snprintf(task->devices_id, sizeof(task->devices_id), "%" PRIu32,
-			       change.devices_id);
+	task->request.device.devices_id = change.devices_id;
 	submit_task(task, &devices->changes_under_way, actions[change.kind], done_change);
 }
 

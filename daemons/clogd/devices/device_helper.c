@@ -1,43 +1,38 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/devices/device_helper.h"
 
-#include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "daemons/clogd/devices/helper_packet.h"
 #include "daemons/clogd/process/launcher.h"
 #include "daemons/shared/dm/legs_plan.h"
-
-#define MY_NAME "clogd-device" /* in lists of processes */
 
 /*
  * When a leg fails, writes wait for these helpers one after the other. So they go before the application, and before the
  * helpers that the same failure starts but no write waits for.
  */
-static int niceness_of(const char *action)
+static int niceness_of(enum helper_action action)
 {
-	if (strcmp(action, HELPER_CHANGE) == 0 || strcmp(action, HELPER_USE) == 0 ||
-	    strcmp(action, HELPER_FLUSH) == 0)
+	if (action == HELPER_CHANGE || action == HELPER_USE || action == HELPER_FLUSH)
 		return -20;
-	return strcmp(action, HELPER_LOOK) == 0 ? -10 : 0;
+	return action == HELPER_LOOK ? -10 : 0;
 }
 
-int device_helper_ask(const char *const *words, struct bytes_buffer *answer)
+int device_helper_ask(const struct helper_request *request, struct bytes_buffer *answer)
 {
-	const char *arguments[DEVICE_HELPER_WORDS_MAX + 3] = {MY_NAME, HELPER_OPTION};
-	int niceness = niceness_of(words[0]);
-	static_assert(DEVICE_HELPER_WORDS_MAX + 2 <= LAUNCHER_ARGUMENTS_MAX,
-		      "the launcher takes all words");
+	struct bytes_buffer packet = {0};
+	int error;
 
-	for (size_t i = 0; i < DEVICE_HELPER_WORDS_MAX && words[i]; i++)
-		arguments[2 + i] = words[i];
-	return launcher_run(arguments, niceness, answer);
+	helper_packet_make(request, &packet);
+	error = launcher_run(packet.data, packet.size, niceness_of(request->action), answer);
+	bytes_free(&packet);
+	return error;
 }
 
-int device_helper_ask_one(const char *const *words, void *answer, size_t size)
+int device_helper_ask_one(const struct helper_request *request, void *answer, size_t size)
 {
 	struct bytes_buffer bytes = {0};
-	int error = device_helper_ask(words, &bytes);
+	int error = device_helper_ask(request, &bytes);
 
 	if (size && bytes.size == size)
 		memcpy(answer, bytes.data, size);
@@ -45,22 +40,11 @@ int device_helper_ask_one(const char *const *words, void *answer, size_t size)
 	return error;
 }
 
-int device_helper_run(const char *action, const struct device_entry *entry, const char *word)
-{
-	char number[32] = "-";
-	const char *words[] = {action, entry->uuid, number, word, NULL};
-
-	if (*entry->name)
-		(void)snprintf(number, sizeof(number), "%u:%u", entry->major_number,
-			       entry->minor_number);
-	return device_helper_ask_one(words, NULL, 0);
-}
-
 int device_helper_list(struct device_list *list)
 {
-	const char *words[] = {HELPER_LIST, NULL};
+	const struct helper_request request = {.action = HELPER_LIST};
 	struct bytes_buffer answer = {0};
-	int error = device_helper_ask(words, &answer);
+	int error = device_helper_ask(&request, &answer);
 
 	list->entries = (void *)answer.data;
 	list->count = answer.size / sizeof(*list->entries);

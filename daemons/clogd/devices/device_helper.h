@@ -12,19 +12,13 @@
 #include "common/bytes.h"
 #include "daemons/clogd/devices/helper_actions.h"
 
-/*
- * These wait for the child, so they must not run in the main loop. They return 0 or a negative errno.
- * `action` is one of helper_actions.h. `entry` has the log's uuid and, if its name is set, the device's last known number.
- * `word` is the action's last argument, or NULL.
- */
-int device_helper_run(const char *action, const struct device_entry *entry, const char *word);
+/* These wait for the child, so they must not run in the main loop. They return 0 or a negative errno. */
+
+/* Appends what the child answers, also if it fails. */
+int device_helper_ask(const struct helper_request *request, struct bytes_buffer *answer);
+/* For an answer of one struct, which stays as it is if the child gives none. */
+int device_helper_ask_one(const struct helper_request *request, void *answer, size_t size);
 /* Fills an empty list, as device_dm_scan(). */
 int device_helper_list(struct device_list *list);
-
-#define DEVICE_HELPER_WORDS_MAX 256
-/* Asks with these words (helper_actions.h), ended by NULL. Appends what it answers, also if it fails. */
-int device_helper_ask(const char *const *words, struct bytes_buffer *answer);
-/* For an answer of one struct, which stays as it is if the child gives none. */
-int device_helper_ask_one(const char *const *words, void *answer, size_t size);
 
 #endif

@@ -10,7 +10,7 @@
 #include "daemons/clogd/devices/pace.h"
 
 /* With more devices than the helper takes names, it checks all mirrors. */
-#define NAMES_MAX (DEVICE_HELPER_WORDS_MAX - 1)
+#define NAMES_MAX 255 /* with more, the helper reads all devices */
 
 /* The kernel does not say which device had an event, so each check lists them all. */
 #define DEVICES_LISTED_PER_SECOND 10000
@@ -45,15 +45,16 @@ static int list_devices(struct error_watch *watch)
 static void run(struct work *work)
 {
 	struct error_watch *watch = (struct error_watch *)work;
-	const char *words[1 + NAMES_MAX + 1] = {HELPER_LEG_ERRORS};
+	const char *names[NAMES_MAX + 1] = {0};
+	const struct helper_request request = {.action = HELPER_LEG_ERRORS, .names = names};
 	const struct event_counts former = watch->checked;
 	size_t count = list_devices(watch) || watch->checks_all
 			       ? SIZE_MAX
-			       : event_counts_compare(&former, &watch->now, words + 1, NAMES_MAX);
+			       : event_counts_compare(&former, &watch->now, names, NAMES_MAX);
 
 	if (count > NAMES_MAX)
-		words[1] = NULL;
-	if (count && device_helper_ask(words, &watch->found))
+		names[0] = NULL;
+	if (count && device_helper_ask(&request, &watch->found))
 		return;
 	watch->checked = watch->now;
 	watch->now = former;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/devices/hang_watch.h"
 
+#include <argz.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,27 +37,28 @@ struct hang_watch {
 	/* While it is busy, these are the worker's. */
 	struct io_stalls stalls;
 	bool surveys;
-	struct bytes_buffer devices; /* the helper's argument */
+	struct bytes_buffer devices; /* for the helper, with a null byte after each */
 	struct bytes_buffer answer;
 	int error;
 };
 
 static void add_device(struct bytes_buffer *list, const char *number)
 {
-	if (list->size)
-		bytes_put_u8(list, ',');
-	bytes_put_raw(list, number, strlen(number));
+	bytes_put_raw(list, number, strlen(number) + 1);
 }
 
-static void ask_helper(struct hang_watch *watch, const char *action)
+static void ask_helper(struct hang_watch *watch, enum helper_action action)
 {
-	const char *words[] = {action, NULL, NULL};
+	const char *devices = (const char *)watch->devices.data;
+	char **names = memory_new(argz_count(devices, watch->devices.size) + 1, sizeof(*names));
+	const struct helper_request request = {.action = action,
+					       .names = (const char *const *)names};
 
-	bytes_put_u8(&watch->devices, '\0');
-	words[1] = (const char *)watch->devices.data;
+	argz_extract(devices, watch->devices.size, names);
 	bytes_reset(&watch->answer);
-	watch->error = device_helper_ask(words, &watch->answer);
+	watch->error = device_helper_ask(&request, &watch->answer);
 	bytes_reset(&watch->devices);
+	free((void *)names);
 }
 
 static void start(struct hang_watch *watch, void (*run)(struct work *work),

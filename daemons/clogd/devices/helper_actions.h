@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the daemon asks of its helper process (device_helper.h), and what that answers.
- *
- * A request is a list of words, so that it shows in lists of processes: the action, then those named here. The answer is an
- * errno, and the structs named here. The helper is the daemon's own program file, even during
- * an upgrade, so both agree on them.
- *
- * DEVICE is the MAJOR:MINOR where the mirror was last seen, or "-".
+ * What the daemon asks of its helper process (device_helper.h), and what that answers: an errno, and the structs named here. The
+ * helper is the daemon's own program file, even during an upgrade, so both agree on the structs.
  */
 #ifndef CLOGD_DAEMONS_HELPER_ACTIONS_H
 #define CLOGD_DAEMONS_HELPER_ACTIONS_H
@@ -16,36 +11,82 @@
 #include "cluster/engine/hangs/survey.h"
 #include "cluster/engine/node/ports.h"
 #include "cluster/state/label/auto_repair.h"
+#include "cluster/state/record/proposal.h"
+#include "daemons/clogd/store/own_records.h"
 #include "daemons/shared/disks/disk_scan.h"
 #include "daemons/shared/dm/device_dm.h"
 
-#define HELPER_OPTION "--device-helper"
+enum helper_action {
+	/* On the device with a mirror's log. These take `uuid` and `device`. */
+	HELPER_SUSPEND_RESUME,
+	HELPER_RELOAD,  /* suspends and resumes it, with its table loaded again */
+	HELPER_WAKE,    /* reads from it */
+	HELPER_ERRORS,  /* ends as device_dm_errors() */
+	HELPER_LIVE,    /* EEXIST: a device that is not suspended has that log */
+	HELPER_SUSPEND, /* this and the next end as engine_device_changed() tells */
+	HELPER_RESUME,
+	HELPER_FLUSH, /* flushes the caches of its legs, and answers with a helper_flushed */
 
-/* --- a mirror's device: UUID DEVICE --- */
+	/*
+	 * On a mirror's legs. These take `uuid`, `legs` and `record`, and answer with a helper_legs. Each reads the present state
+	 * from the kernel, so it can be repeated after any other one was interrupted.
+	 */
+	HELPER_LOOK,     /* probes the disks */
+	HELPER_IDENTIFY, /* only tells the disks, as the live table names them */
+	HELPER_CHANGE,   /* loads a table with these legs, and suspends the mirror */
+	HELPER_USE,      /* resumes the mirror */
+	HELPER_ADVANCE,  /* advances the generation of its labels */
 
-#define HELPER_SUSPEND_RESUME "suspend-resume" /* suspends and resumes it */
-#define HELPER_RELOAD         "reload"         /* the same, with its table loaded again */
-#define HELPER_WAKE           "wake"           /* reads from it */
-#define HELPER_ERRORS         "errors"         /* ends as device_dm_errors() */
-#define HELPER_LIVE           "live" /* EEXIST: a device that is not suspended has that log */
-/* These two also take a device-set number, and end as engine_device_changed() tells. */
-#define HELPER_SUSPEND "suspend"
-#define HELPER_RESUME  "resume"
-/* Then MAJOR:MINOR of each leg that is known. Flushes the caches of its legs, and answers with a helper_flushed. */
-#define HELPER_FLUSH "flush"
+	/* Takes `uuid`, `serial`, `proposal` and `record`. Prepares for the proposal, and answers with a vote. */
+	HELPER_VOTE,
+	/* Takes `uuid` and `record`. Finds out which change clogd has to propose, and answers with a helper_auto_repair. */
+	HELPER_AUTO_REPAIR,
+	/* Takes `uuid` and `repair`, and answers with a repair_result. */
+	HELPER_REPAIR,
+
+	/* On all mirrors. */
+	HELPER_LIST, /* answers with a device_entry for each */
+	/* `names` of devices, or none for all. Answers with a device_entry for each mirror whose kernel had errors of a leg. */
+	HELPER_LEG_ERRORS,
+	/* `names`: MAJOR:MINOR of devices whose queue limits seem outdated. Answers with a helper_reloaded for each that it has changed. */
+	HELPER_LIMITS,
+	/*
+	 * `names`: MAJOR:MINOR of the devices that are stalled (io_stalls.h). Probes the disks of all mirrors that may be affected by
+	 * these, or by a multipath device without paths. Answers with the helper_hangs of each mirror that has a hanging disk.
+	 */
+	HELPER_HANG_SURVEY,
+	/* `names`: MAJOR:MINOR of multipath devices. Fails the I/O that these have queued. */
+	HELPER_HANG_RELEASE,
+	HELPER_ACTIONS,
+};
 
 struct helper_flushed {
 	struct write_cache_device mirror;
 	struct device_legs legs;
 };
 
-/* --- all mirrors --- */
-
-#define HELPER_LIST "list" /* answers with a device_entry for each */
-/* Names of devices, or none for all. Answers with a device_entry for each mirror whose kernel had errors of a leg. */
-#define HELPER_LEG_ERRORS "legs-errors"
-/* MAJOR:MINOR of devices whose queue limits seem outdated. Answers with a helper_reloaded for each that it has changed. */
-#define HELPER_LIMITS "limits"
+/* Members that its action does not take are zero. */
+struct helper_request {
+	enum helper_action action;
+	char uuid[ULOG_UUID_SIZE]; /* of the mirror's log */
+	struct {
+		/* Where the mirror was last seen, and for HELPER_FLUSH its legs. Major number 0: it must be searched for. */
+		struct helper_flushed known;
+		uint32_t
+			devices_id; /* that its table must have for HELPER_SUSPEND and HELPER_RESUME */
+	} device;
+	struct {
+		uint32_t configured_id;    /* of the administrator's table; 0: that is in use */
+		struct legs_layout layout; /* without legs: those of the live table */
+		struct legs_orders orders; /* only for HELPER_LOOK */
+	} legs;
+	struct repair_task repair;
+	uint64_t serial;
+	const struct proposal *proposal;
+	/* As the daemon has it when it asks. The daemon may have a later one before the helper ends. */
+	struct own_record record;
+	const char *const *names; /* ended by NULL */
+};
 
 struct helper_reloaded {
 	char number[DISK_NUMBER_SIZE];
@@ -53,25 +94,7 @@ struct helper_reloaded {
 	bool is_by_sysfs; /* it has kept its table, and was made to refuse discards */
 };
 
-/*
- * --- a mirror's legs: UUID LAYOUT ORDERS ---
- *
- * Each action reads the present state from the kernel, so it can be repeated after any other one was interrupted.
- *
- *   LAYOUT  the number of the administrator's table (0: that is in use), then for other legs :ID:COMPLETE:PLACE[,PLACE...],
- *           and where the log is kept in memory HELPER_IN_MEMORY
- *   ORDERS  the members of struct legs_orders, joined by a colon
- */
-
-#define HELPER_IN_MEMORY ":memory"
-
-#define HELPER_LOOK     "legs-look"     /* probes the disks */
-#define HELPER_IDENTIFY "legs-identify" /* only tells the disks, as the live table names them */
-#define HELPER_CHANGE   "legs-change"   /* loads a table with these legs, and suspends the mirror */
-#define HELPER_USE      "legs-use"      /* resumes it */
-#define HELPER_ADVANCE  "legs-advance"  /* advances the generation of its labels */
-
-/* What one of these does not find out stays zero. */
+/* What an action does not find out stays zero. */
 struct helper_legs {
 	struct legs_sight sight;
 	struct disk_devices disks; /* only of a table with a device-set number */
@@ -84,29 +107,10 @@ struct helper_legs {
  */
 #define HELPER_ABANDONED (-ENOLINK)
 
-/* --- changes of a mirror's disks --- */
-
-/* UUID SERIAL PROPOSAL (proposal_line.h). Prepares for the proposal, and answers with a vote. */
-#define HELPER_VOTE "prepare"
-/* UUID. Finds out which change clogd has to propose, and answers with a helper_auto_repair. */
-#define HELPER_AUTO_REPAIR "auto-repair"
-/* UUID TASK, with the members of struct repair_task joined by colons. Answers with a repair_result. */
-#define HELPER_REPAIR "legs-repair"
-
 struct helper_auto_repair {
 	struct auto_repair repair;
 	struct mirror_switches switches; /* of the mirror's table, if a change is due */
 };
-
-/* --- disks that hang: MAJOR:MINOR[,MAJOR:MINOR...] --- */
-
-/*
- * The devices are those that are stalled (io_stalls.h), or "". Probes the disks of all mirrors that may be affected by these, or by
- * a multipath device without paths. Answers with the helper_hangs of each mirror that has a hanging disk.
- */
-#define HELPER_HANG_SURVEY "hang-survey"
-/* Fails the I/O that these multipath devices have queued. */
-#define HELPER_HANG_RELEASE "hang-release"
 
 struct helper_hang {
 	enum {

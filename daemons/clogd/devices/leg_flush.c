@@ -2,7 +2,6 @@
 #include "daemons/clogd/devices/leg_flush.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,32 +20,17 @@ struct task {
 	struct work work; /* first */
 	struct lane lane;
 	struct leg_flush *flush;
-	char uuid[ULOG_UUID_SIZE];
+	struct helper_request request;
 	uint64_t serial;
-	struct helper_flushed known, found;
+	struct helper_flushed found;
 	int result;
 };
-
-static const char *name(struct write_cache_device device, char number[DISK_NUMBER_SIZE])
-{
-	(void)snprintf(number, DISK_NUMBER_SIZE, "%u:%u", device.major_number, device.minor_number);
-	return number;
-}
 
 static void run(struct work *work)
 {
 	struct task *task = (struct task *)work;
-	const struct device_legs *legs = &task->known.legs;
-	char numbers[1 + MIRROR_LEGS_MAX][DISK_NUMBER_SIZE];
-	const char *words[3 + MIRROR_LEGS_MAX + 1] = {
-		HELPER_FLUSH,
-		task->uuid,
-		legs->count ? name(task->known.mirror, numbers[0]) : "-",
-	};
 
-	for (size_t i = 0; i < legs->count; i++)
-		words[3 + i] = name(legs->devices[i], numbers[1 + i]);
-	task->result = device_helper_ask_one(words, &task->found, sizeof(task->found));
+	task->result = device_helper_ask_one(&task->request, &task->found, sizeof(task->found));
 	if (task->result == -ENODATA)
 		task->result = LEGS_WITHOUT_CACHE;
 }
@@ -63,7 +47,7 @@ static struct leg_flush_known **find(struct leg_flush *flush, const char *uuid)
 /* One that was not found any more is forgotten. */
 static void remember(struct leg_flush *flush, const struct task *task)
 {
-	struct leg_flush_known **at = find(flush, task->uuid);
+	struct leg_flush_known **at = find(flush, task->request.uuid);
 	struct leg_flush_known *known = *at;
 
 	if (task->found.legs.count == 0) {
@@ -74,7 +58,7 @@ static void remember(struct leg_flush *flush, const struct task *task)
 	}
 	if (!known) {
 		known = *at = memory_new(1, sizeof(*known));
-		ulog_uuid_copy(known->uuid, task->uuid);
+		ulog_uuid_copy(known->uuid, task->request.uuid);
 	}
 	known->devices = task->found;
 }
@@ -84,7 +68,7 @@ static void done(struct work *work)
 	struct task *task = (struct task *)work;
 
 	remember(task->flush, task);
-	task->flush->flushed(task->flush->context, task->uuid, task->serial, task->result);
+	task->flush->flushed(task->flush->context, task->request.uuid, task->serial, task->result);
 	free(task);
 }
 
@@ -95,9 +79,10 @@ void leg_flush_start(struct leg_flush *flush, const char *uuid, uint64_t serial)
 
 	task->flush = flush;
 	task->serial = serial;
-	ulog_uuid_copy(task->uuid, uuid);
+	task->request.action = HELPER_FLUSH;
+	ulog_uuid_copy(task->request.uuid, uuid);
 	if (known)
-		task->known = known->devices;
+		task->request.device.known = known->devices;
 	task->work.run = run;
 	task->work.done = done;
 	workers_submit(flush->workers, &task->lane, &task->work);

@@ -11,6 +11,7 @@
 
 #include "cluster/engine/node/ports.h"
 #include "cluster/state/record/mirror_record.h"
+#include "daemons/clogd/devices/helper_actions.h"
 #include "daemons/clogd/process/workers.h"
 #include "daemons/clogd/store/leg_saves.h"
 #include "daemons/shared/disks/disk_scan.h"
@@ -19,13 +20,14 @@ struct leg_tasks {
 	struct workers *workers; /* borrowed; answers come from its dispatch */
 	struct leg_saves
 		*saves; /* borrowed; a table is changed only after pending saves have ended */
+	const struct own_records *records; /* borrowed */
 	void *context;
 	/* Answers, as engine_disks_identified, engine_legs_seen and engine_legs_changed take them. */
 	void (*identified)(void *context, const char *uuid, int result,
 			   const struct disk_list *list);
 	void (*seen)(void *context, const char *uuid, int result, const struct legs_sight *sight);
 	void (*changed)(void *context, const char *uuid, int result, uint32_t ready_id);
-	/* The end of LEG_ADVANCE. The record in /run says how far it has come. */
+	/* The end of HELPER_ADVANCE. The record in /run says how far it has come. */
 	void (*advanced)(void *context, const char *uuid, int result);
 	/* As engine_region_repaired() takes it. */
 	void (*repaired)(void *context, const char *uuid, const struct repair_result *result);
@@ -33,13 +35,11 @@ struct leg_tasks {
 	void (*located)(void *context, const char *uuid, const struct disk_devices *disks);
 };
 
-enum leg_task { LEG_IDENTIFY, LEG_LOOK, LEG_CHANGE, LEG_USE, LEG_ADVANCE };
-
 /*
- * `layout`: NULL for the administrator's table; `orders`: only for LEG_LOOK, as the port has it. One answer comes for each call.
+ * For the actions on a mirror's legs. `layout`: NULL for the administrator's table; `orders`: only for HELPER_LOOK, as the port has it. One answer comes for each call.
  * A change that depends on a save which has failed ends with the error of that save.
  */
-void leg_tasks_start(const struct leg_tasks *tasks, enum leg_task what, const char *uuid,
+void leg_tasks_start(const struct leg_tasks *tasks, enum helper_action action, const char *uuid,
 		     uint32_t configured_id, const struct legs_layout *layout,
 		     struct legs_orders orders);
 /* As the port repair_region. One answer comes for each call. */

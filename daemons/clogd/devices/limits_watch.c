@@ -20,7 +20,7 @@
 #define MOUNTINFO "/proc/1/mountinfo"
 
 #define DEVICES_CHECKED_PER_SECOND 500
-#define OUTDATED_MAX               (DEVICE_HELPER_WORDS_MAX - 1)
+#define OUTDATED_MAX               255
 /* The pause after a helper has failed doubles from the first to the last. One that timed out has held up the mirror's I/O. */
 #define RETRY_FIRST_MS 250
 #define RETRY_BUSY_MS  5000
@@ -46,7 +46,7 @@ struct limits_watch {
 	struct uuidmap settled;
 	struct uuidmap new_hazards;
 	struct uuidmap seen; /* is settled as soon as the outdated ones have been reloaded */
-	const char *words[1 + OUTDATED_MAX + 1]; /* for the helper */
+	const char *outdated[OUTDATED_MAX + 1]; /* for the helper */
 	size_t outdated_count;
 	struct bytes_buffer reloaded;
 	int error;
@@ -105,13 +105,13 @@ static void note_reloaded(struct limits_watch *watch, const struct helper_reload
 static void run_update(struct work *work)
 {
 	struct limits_watch *watch = (struct limits_watch *)work;
+	const struct helper_request request = {.action = HELPER_LIMITS, .names = watch->outdated};
 	struct bytes_buffer answer = {0};
 	const struct helper_reloaded *devices;
 
-	watch->words[0] = HELPER_LIMITS;
-	watch->words[1 + watch->outdated_count] = NULL;
+	watch->outdated[watch->outdated_count] = NULL;
 	bytes_reset(&watch->reloaded);
-	watch->error = device_helper_ask(watch->words, &answer);
+	watch->error = device_helper_ask(&request, &answer);
 	devices = (const void *)answer.data;
 	for (size_t i = 0; i < answer.size / sizeof(*devices); i++)
 		note_reloaded(watch, &devices[i]);
@@ -172,7 +172,7 @@ static bool check_device(void *context, const char *device)
 	seen->wanted = wanted;
 	uuidmap_add(&watch->seen, seen->device, seen);
 	if (is_due)
-		watch->words[1 + watch->outdated_count++] = seen->device;
+		watch->outdated[watch->outdated_count++] = seen->device;
 	return true;
 }
 

@@ -1,63 +1,81 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/helper/helper.h"
 
-#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "daemons/clogd/devices/helper_answer.h"
+#include "daemons/clogd/devices/helper_packet.h"
 #include "daemons/clogd/helper/hangs/hang_child.h"
 #include "daemons/clogd/helper/stack/device_child.h"
 #include "daemons/clogd/helper/stack/legs_child.h"
 #include "daemons/clogd/helper/stack/limits_child.h"
 #include "daemons/clogd/helper/vote/prepare.h"
 #include "daemons/shared/dm/device_lock.h"
+#include "daemons/shared/process_title.h"
 
-#define MANY INT_MAX
+#define HELPER_NAME "clogd-device" /* in lists of processes */
 
 static const struct {
-	const char *word;
-	int least, most; /* further words */
-	/* Gets them all, ended by NULL. Returns 0 or a negative errno. */
-	int (*run)(char *const *words);
-} actions[] = {
-	{HELPER_SUSPEND_RESUME, 2, 2, device_child_act},
-	{HELPER_RELOAD, 2, 2, device_child_act},
-	{HELPER_WAKE, 2, 2, device_child_act},
-	{HELPER_ERRORS, 2, 2, device_child_act},
-	{HELPER_LIVE, 2, 2, device_child_act},
-	{HELPER_SUSPEND, 3, 3, device_child_act},
-	{HELPER_RESUME, 3, 3, device_child_act},
-	{HELPER_FLUSH, 2, MANY, device_child_flush},
-	{HELPER_LIST, 0, 0, device_child_list},
-	{HELPER_LEG_ERRORS, 0, MANY, legs_child_errors},
-	{HELPER_LIMITS, 1, MANY, limits_child_update},
-	{HELPER_LOOK, 3, 3, legs_child_act},
-	{HELPER_IDENTIFY, 3, 3, legs_child_act},
-	{HELPER_CHANGE, 3, 3, legs_child_act},
-	{HELPER_USE, 3, 3, legs_child_act},
-	{HELPER_ADVANCE, 3, 3, legs_child_act},
-	{HELPER_VOTE, 3, 3, prepare_vote},
-	{HELPER_AUTO_REPAIR, 1, 1, legs_child_auto_repair},
-	{HELPER_REPAIR, 2, 2, legs_child_repair},
-	{HELPER_HANG_SURVEY, 1, 1, hang_child_survey},
-	{HELPER_HANG_RELEASE, 1, 1, hang_child_release},
+	const char *name; /* in lists of processes */
+	int (*run)(const struct helper_request *request);
+} actions[HELPER_ACTIONS] = {
+	[HELPER_SUSPEND_RESUME] = {"suspend-resume", device_child_act},
+	[HELPER_RELOAD] = {"reload", device_child_act},
+	[HELPER_WAKE] = {"wake", device_child_act},
+	[HELPER_ERRORS] = {"errors", device_child_act},
+	[HELPER_LIVE] = {"live", device_child_act},
+	[HELPER_SUSPEND] = {"suspend", device_child_act},
+	[HELPER_RESUME] = {"resume", device_child_act},
+	[HELPER_FLUSH] = {"flush", device_child_flush},
+	[HELPER_LOOK] = {"legs-look", legs_child_act},
+	[HELPER_IDENTIFY] = {"legs-identify", legs_child_act},
+	[HELPER_CHANGE] = {"legs-change", legs_child_act},
+	[HELPER_USE] = {"legs-use", legs_child_act},
+	[HELPER_ADVANCE] = {"legs-advance", legs_child_act},
+	[HELPER_VOTE] = {"prepare", prepare_vote},
+	[HELPER_AUTO_REPAIR] = {"auto-repair", legs_child_auto_repair},
+	[HELPER_REPAIR] = {"legs-repair", legs_child_repair},
+	[HELPER_LIST] = {"list", device_child_list},
+	[HELPER_LEG_ERRORS] = {"legs-errors", legs_child_errors},
+	[HELPER_LIMITS] = {"limits", limits_child_update},
+	[HELPER_HANG_SURVEY] = {"hang-survey", hang_child_survey},
+	[HELPER_HANG_RELEASE] = {"hang-release", hang_child_release},
 };
 
-int helper_run(int argc, char **argv, struct bytes_buffer *answer)
+static int serve(const struct helper_request *request, struct bytes_buffer *answer)
 {
-	int count = argc - 3;
+	char title[sizeof(HELPER_NAME) + 32 + ULOG_UUID_SIZE];
+	int error;
 
-	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
-		int error;
+	(void)snprintf(title, sizeof(title), HELPER_NAME " %s %s", actions[request->action].name,
+		       request->uuid);
+	process_title_set(title, strlen(title) + 1);
+	helper_answer_into(answer);
+	error = actions[request->action].run(request);
+	device_dm_finish();
+	device_lock_release_all();
+	return error;
+}
 
-		if (count < actions[i].least || count > actions[i].most ||
-		    strcmp(argv[2], actions[i].word) != 0)
-			continue;
-		helper_answer_into(answer);
-		error = actions[i].run(argv + 2);
-		device_dm_finish();
-		device_lock_release_all();
-		return error;
-	}
+int helper_run(void *packet, size_t size, struct bytes_buffer *answer)
+{
+	struct helper_request request = helper_packet_open(packet, size);
+	int error = serve(&request, answer);
+
+	free((void *)(uintptr_t)request.names);
+	return error;
+}
+
+int helper_run_by_name(const char *action, const char *uuid)
+{
+	struct helper_request request = {0};
+
+	if (snprintf(request.uuid, sizeof(request.uuid), "%s", uuid) >= (int)sizeof(request.uuid))
+		return -EINVAL;
+	for (; request.action <= HELPER_LIVE; request.action++)
+		if (strcmp(action, actions[request.action].name) == 0)
+			return serve(&request, NULL);
 	return -EINVAL;
 }

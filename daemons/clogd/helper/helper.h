@@ -5,7 +5,11 @@
 
 #include "common/bytes.h"
 
-/* Serves one request, whose words follow the program's name and HELPER_OPTION. `answer` may be NULL. 0 or a negative errno. */
-int helper_run(int argc, char **argv, struct bytes_buffer *answer);
+#define HELPER_OPTION "--device-helper"
+
+/* Serves the request in a packet (devices/helper_packet.h). 0 or a negative errno. */
+int helper_run(void *packet, size_t size, struct bytes_buffer *answer);
+/* The same without a daemon, to try out a sandbox. `action` is a name from lists of processes, of one that takes only a uuid. */
+int helper_run_by_name(const char *action, const char *uuid);
 
 #endif

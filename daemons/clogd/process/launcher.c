@@ -43,33 +43,19 @@ static void reap_launcher(void)
 	launcher.pid = 0;
 }
 
-static int fill_request(const char *const *arguments, struct launcher_request *request)
-{
-	request->length = 0;
-	for (size_t i = 0; arguments[i]; i++) {
-		size_t size = strlen(arguments[i]) + 1;
-
-		if (i == LAUNCHER_ARGUMENTS_MAX ||
-		    request->length + size > LAUNCHER_ARGUMENTS_BYTES)
-			return -E2BIG;
-		memcpy(request->packet.arguments + request->length, arguments[i], size);
-		request->length += size;
-	}
-	/* A daemon that was started without a standard error has a file of its own there, with close-on-exec. */
-	request->errors = fcntl(STDERR_FILENO, F_GETFD) == 0 ? STDERR_FILENO : -1;
-	return 0;
-}
-
 /* -ECHILD: the launcher has died, and the next call starts another. */
-static int send_request(const char *const *arguments, int niceness, int answer)
+static int send_request(const void *request, size_t size, int niceness, int answer)
 {
-	int error;
+	int error = 0;
 
 	(void)pthread_mutex_lock(&launcher_lock);
 	launcher.request.answer = answer;
 	launcher.request.packet.niceness = niceness;
-	error = fill_request(arguments, &launcher.request);
-	if (!error && !launcher.pid)
+	launcher.request.length = size;
+	memcpy(launcher.request.packet.bytes, request, size);
+	/* A daemon that was started without a standard error has a file of its own there, with close-on-exec. */
+	launcher.request.errors = fcntl(STDERR_FILENO, F_GETFD) == 0 ? STDERR_FILENO : -1;
+	if (!launcher.pid)
 		error = start_launcher();
 	if (!error)
 		error = launcher_send(launcher.requests, &launcher.request);
@@ -82,14 +68,14 @@ static int send_request(const char *const *arguments, int niceness, int answer)
 }
 
 /* Returns the pipe for the answer, once a helper has begun. -ECHILD: the request was lost before that. */
-static int begin_request(const char *const *arguments, int niceness)
+static int begin_request(const void *request, size_t size, int niceness)
 {
 	int ends[2];
 	int error;
 
 	if (pipe2(ends, O_CLOEXEC))
 		return -errno;
-	error = send_request(arguments, niceness, ends[1]);
+	error = send_request(request, size, niceness, ends[1]);
 	close(ends[1]);
 	if (!error && TEMP_FAILURE_RETRY(read(ends[0], &error, sizeof(error))) != sizeof(error))
 		error = -ECHILD;
@@ -116,13 +102,15 @@ static int read_answer(int input, struct bytes_buffer *answer)
 	return result.result;
 }
 
-int launcher_run(const char *const *arguments, int niceness, struct bytes_buffer *answer)
+int launcher_run(const void *request, size_t size, int niceness, struct bytes_buffer *answer)
 {
 	int input = -ECHILD;
 	int result;
 
+	if (size > LAUNCHER_REQUEST_BYTES)
+		return -E2BIG;
 	for (int i = 0; i < TRIES && input == -ECHILD; i++)
-		input = begin_request(arguments, niceness);
+		input = begin_request(request, size, niceness);
 	if (input < 0)
 		return input;
 	result = read_answer(input, answer);

@@ -12,19 +12,21 @@
 
 #include "common/bytes.h"
 
-#define LAUNCHER_OPTION          "--launcher"
-#define LAUNCHER_ARGUMENTS_MAX   260
-#define LAUNCHER_ARGUMENTS_BYTES (128 * 1024) /* all together */
+#define LAUNCHER_OPTION        "--launcher"
+#define LAUNCHER_REQUEST_BYTES (128 * 1024)
 
 /*
- * Has a helper run these arguments, which end with NULL and show in lists of processes, and waits for it. Starts the launcher first
- * if none runs. For any thread but the main loop's. Appends the helper's answer, and returns its result; -EINTR if it has died, or
- * another negative errno if it has not begun.
+ * Has a helper serve the request, which must not be empty, and waits for it. Starts the launcher first if none runs. For any thread
+ * but the main loop's. Appends the helper's answer, and returns its result; -EINTR if it has died, or another negative errno if it
+ * has not begun.
  */
-int launcher_run(const char *const *arguments, int niceness, struct bytes_buffer *answer);
+int launcher_run(const void *request, size_t size, int niceness, struct bytes_buffer *answer);
 
-/* Serves one request, and leaves no descriptor open. Returns 0 or a negative errno. */
-typedef int launcher_function(int argc, char **argv, struct bytes_buffer *answer);
+/*
+ * Serves one request, which is aligned for any struct and may be changed. May set the title of the process, and leaves no
+ * descriptor open. Returns 0 or a negative errno.
+ */
+typedef int launcher_function(void *request, size_t size, struct bytes_buffer *answer);
 
 /* The launcher's main(), reached by LAUNCHER_OPTION. Returns when the daemon has ended. */
 int launcher_main(int argc, char **argv, launcher_function *run);

@@ -20,10 +20,10 @@
 
 struct launcher_request {
 	int answer, errors; /* descriptors; `errors` may be -1 */
-	size_t length;      /* of `arguments` */
-	struct {
+	size_t length;      /* of `bytes` */
+	struct launcher_packet {
 		int niceness;
-		char arguments[LAUNCHER_ARGUMENTS_BYTES]; /* with a null byte after each */
+		_Alignas(max_align_t) char bytes[LAUNCHER_REQUEST_BYTES];
 	} packet;
 };
 

@@ -36,19 +36,13 @@ static void write_all(int descriptor, const void *bytes, size_t size)
 static int run_request(struct launcher_request *request, launcher_function *run,
 		       struct bytes_buffer *answer)
 {
-	char *arguments = request->packet.arguments;
-	char *argv[LAUNCHER_ARGUMENTS_MAX + 1] = {0};
-	int argc = 0;
 	int result;
 
-	process_title_set(arguments, request->length);
 	if (request->errors >= 0) {
 		(void)dup2(request->errors, STDERR_FILENO);
 		close(request->errors);
 	}
-	for (size_t at = 0; at < request->length; at += strlen(arguments + at) + 1)
-		argv[argc++] = arguments + at;
-	result = run(argc, argv, answer);
+	result = run(request->packet.bytes, request->length, answer);
 	(void)alarm(0);
 	/* Standard input is /dev/null. The daemon's standard error may be a pipe, for whose end somebody waits. */
 	(void)dup2(STDIN_FILENO, STDERR_FILENO);

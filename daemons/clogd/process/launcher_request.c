@@ -6,6 +6,8 @@
 
 #include "daemons/clogd/process/launcher_internal.h"
 
+#define HEADER_BYTES offsetof(struct launcher_packet, bytes)
+
 union control {
 	struct cmsghdr header;
 	char bytes[CMSG_SPACE(2 * sizeof(int))];
@@ -15,8 +17,7 @@ int launcher_send(int socket, const struct launcher_request *request)
 {
 	const int descriptors[] = {request->answer, request->errors};
 	size_t descriptor_bytes = (request->errors < 0 ? 1 : 2) * sizeof(int);
-	struct iovec packet = {(void *)(uintptr_t)&request->packet,
-			       sizeof(request->packet.niceness) + request->length};
+	struct iovec packet = {(void *)(uintptr_t)&request->packet, HEADER_BYTES + request->length};
 	union control control = {.bytes = {0}};
 	const struct msghdr message = {.msg_iov = &packet,
 				       .msg_iovlen = 1,
@@ -41,11 +42,11 @@ bool launcher_receive(struct launcher_request *request)
 				 .msg_controllen = sizeof(control)};
 	ssize_t length = TEMP_FAILURE_RETRY(recvmsg(LAUNCHER_FILENO, &message, MSG_CMSG_CLOEXEC));
 
-	if (length <= (ssize_t)sizeof(request->packet.niceness) || !CMSG_FIRSTHDR(&message))
+	if (length <= (ssize_t)HEADER_BYTES || !CMSG_FIRSTHDR(&message))
 		return false;
 	memcpy(descriptors, CMSG_DATA(&control.header), control.header.cmsg_len - CMSG_LEN(0));
 	request->answer = descriptors[0];
 	request->errors = descriptors[1];
-	request->length = (size_t)length - sizeof(request->packet.niceness);
+	request->length = (size_t)length - HEADER_BYTES;
 	return true;
 }

@@ -184,7 +184,7 @@ static void name_top(const char *name, char top[DEVICE_NAME_SIZE])
 }
 
 /* Several devices of one split mirror may be named. */
-static bool has_top(char *const *names, size_t count, const char *top)
+static bool has_top(const char *const *names, size_t count, const char *top)
 {
 	char other[DEVICE_NAME_SIZE];
 
@@ -196,7 +196,7 @@ static bool has_top(char *const *names, size_t count, const char *top)
 	return false;
 }
 
-int device_dm_scan_named(char *const *names, struct device_list *list)
+int device_dm_scan_named(const char *const *names, struct device_list *list)
 {
 	for (size_t i = 0; names[i]; i++) {
 		char top[DEVICE_NAME_SIZE];

@@ -42,7 +42,7 @@ int device_dm_scan(struct device_list *list);
  * The same, but it need only have the mirrors that have or had a device with one of these names, which end with NULL and are
  * spelled as in the kernel. Any of the three devices of a split mirror (legs_plan.h) stands for that mirror.
  */
-int device_dm_scan_named(char *const *names, struct device_list *list);
+int device_dm_scan_named(const char *const *names, struct device_list *list);
 void device_list_add(struct device_list *list, const struct device_entry *entry);
 void device_list_free(struct device_list *list);
 /* By uuid, as device_list_find() needs it. */

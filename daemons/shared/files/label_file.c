@@ -10,11 +10,10 @@
 #include "daemons/shared/files/table_cache.h"
 #include "daemons/shared/paths.h"
 
-#define LABEL_ENDING     ".label"
-#define DOWN_ENDING      ".down"
-#define ENTRY_ENDING     ".entry"
-#define PREFERRED_ENDING ".preferred"
-#define ENTRY_BYTES_MAX  256
+#define LABEL_ENDING    ".label"
+#define DOWN_ENDING     ".down"
+#define ENTRY_ENDING    ".entry"
+#define ENTRY_BYTES_MAX 256
 
 int label_file_store(const struct label_record *record)
 {
@@ -111,24 +110,8 @@ int label_file_publish_entry(const char *uuid, const void *bytes, size_t size)
 	return error;
 }
 
-void label_file_publish_preferred(const char *uuid, int place)
-{
-	uint8_t byte = (uint8_t)place;
-
-	if (place < 0 || table_cache_write(uuid, PREFERRED_ENDING, &byte, 1))
-		table_cache_remove(uuid, PREFERRED_ENDING);
-}
-
-int label_file_load_preferred(const char *uuid)
-{
-	uint8_t byte;
-
-	return table_cache_read(uuid, PREFERRED_ENDING, &byte, 1) ? byte : -1;
-}
-
 void label_file_withdraw_entries(void)
 {
-	table_cache_remove_all(PREFERRED_ENDING);
 	table_cache_remove_all(ENTRY_ENDING);
 }
 

@@ -35,10 +35,7 @@ bool label_file_is_down(const char *uuid);
 int label_file_publish_entry(const char *uuid, const void *bytes, size_t size);
 /* All zero if none is published. False: it is damaged. */
 bool label_file_load_entry(const char *uuid, struct legs_entry *entry);
-/* The place of the leg that this node is to read instead of the first; -1: none. If it cannot be written, there is none. */
-void label_file_publish_preferred(const char *uuid, int place);
-int label_file_load_preferred(const char *uuid);
-/* Both kinds, for a daemon that starts. */
+/* For a daemon that starts. */
 void label_file_withdraw_entries(void);
 /* Gives `record` the disks and legs that the daemon has published. False: there are none, or it is changing them just now. */
 bool label_file_follow_daemon(struct label_record *record);

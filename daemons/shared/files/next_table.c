@@ -158,23 +158,19 @@ static int render_without_devices(const struct mirror_shape *shape, const char *
 				  shape->count - shape->spares, parameters);
 }
 
-int next_table_derive(const char *uuid, uint32_t devices_id, const struct dm_table *live)
+int next_table_derive(const char *uuid, const struct disk_set *set, const struct dm_table *live)
 {
-	struct next_table next = {.devices_id = devices_id};
+	struct next_table next = {.devices_id = set->shape.devices_id};
 	struct mirror_line line;
-	struct disk_set set;
-	uint32_t node;
-	int error = -ENODATA;
+	int error;
 
-	if (disk_set_file_load(uuid, &set, &node) && set.shape.devices_id == devices_id &&
-	    has_all_identities(&set) && set.shape.size_sectors >= live->length_sectors &&
-	    mirror_line_parse(live->parameters, &line) == 0) {
-		next.base_live_id = line.devices_id;
-		next.table.length_sectors = set.shape.size_sectors;
-		memset(next.sources, DISK_IS_NEW, sizeof(next.sources));
-		error = render_without_devices(&set.shape, live->parameters, next.table.parameters);
-	}
-	disk_set_free(&set);
+	if (!has_all_identities(set) || set->shape.size_sectors < live->length_sectors ||
+	    mirror_line_parse(live->parameters, &line))
+		return -ENODATA;
+	next.base_live_id = line.devices_id;
+	next.table.length_sectors = set->shape.size_sectors;
+	memset(next.sources, DISK_IS_NEW, sizeof(next.sources));
+	error = render_without_devices(&set->shape, live->parameters, next.table.parameters);
 	if (error)
 		return error;
 	table_cache_store_disks(uuid, NULL, 0);
@@ -182,22 +178,18 @@ int next_table_derive(const char *uuid, uint32_t devices_id, const struct dm_tab
 	return store(uuid, ENDING, &next);
 }
 
-uint64_t next_table_agreed_sectors(const char *uuid, const struct next_table *next)
+uint64_t next_table_agreed_sectors(const struct disk_set *set, const struct next_table *next)
 {
-	struct disk_set set;
-	uint32_t node;
-	bool is_agreed = disk_set_file_load(uuid, &set, &node) &&
-			 set.shape.devices_id == next->devices_id &&
-			 set.shape.size_sectors == next->table.length_sectors;
+	bool is_agreed = set->shape.devices_id == next->devices_id &&
+			 set->shape.size_sectors == next->table.length_sectors;
 
-	disk_set_free(&set);
 	return is_agreed ? next->table.length_sectors : 0;
 }
 
-uint64_t next_table_wanted_sectors(const char *uuid, const struct next_table *next,
-				   uint64_t live_sectors)
+uint64_t next_table_wanted_sectors(const char *uuid, const struct disk_set *set,
+				   const struct next_table *next, uint64_t live_sectors)
 {
-	uint64_t agreed = next_table_agreed_sectors(uuid, next);
+	uint64_t agreed = next_table_agreed_sectors(set, next);
 	uint64_t grown = 0;
 
 	if (!agreed)

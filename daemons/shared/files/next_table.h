@@ -41,15 +41,15 @@ int next_table_find_configured(const char *uuid, uint32_t devices_id, struct dm_
  * For a node that has missed the redefinition: makes the next table from the live one and the cluster's disk set. It names
  * no devices, so all disks have to be found by their identities. 0, or a negative errno: -ENODATA if that is not possible.
  */
-int next_table_derive(const char *uuid, uint32_t devices_id, const struct dm_table *live);
-/* The size that the cluster has agreed on with this table; 0: it has not. */
-uint64_t next_table_agreed_sectors(const char *uuid, const struct next_table *next);
+int next_table_derive(const char *uuid, const struct disk_set *set, const struct dm_table *live);
+/* The size that the cluster, whose disk set is given, has agreed on with this table; 0: it has not. */
+uint64_t next_table_agreed_sectors(const struct disk_set *set, const struct next_table *next);
 /*
  * That size, until the live table is found to have it, which this notes. From then on it is `live_sectors`: a table that is
  * shorter again is from an administrator who shrinks the mirror.
  */
-uint64_t next_table_wanted_sectors(const char *uuid, const struct next_table *next,
-				   uint64_t live_sectors);
+uint64_t next_table_wanted_sectors(const char *uuid, const struct disk_set *set,
+				   const struct next_table *next, uint64_t live_sectors);
 /* Moves what table_cache_load_disks() knows of the disks to their new places, unless that has been done. */
 void next_table_move_disks(const char *uuid, const struct next_table *next);
 

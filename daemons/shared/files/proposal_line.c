@@ -8,10 +8,11 @@
 #include "common/text_append.h"
 #include "daemons/shared/files/table_cache.h"
 
-#define ENDING_SIZE 24
+#define ENDING_SIZE        24
+#define PROPOSAL_LINE_SIZE (PROPOSAL_TEXT_SIZE + 160)
 
 /* The numbers in the order of their structs, and then the text. */
-void proposal_line_write(const struct proposal *proposal, char line[PROPOSAL_LINE_SIZE])
+static void write_line(const struct proposal *proposal, char line[PROPOSAL_LINE_SIZE])
 {
 	const struct redefinition *redefinition = &proposal->redefinition;
 	const struct mirror_shape *shape = &redefinition->shape;
@@ -26,7 +27,8 @@ void proposal_line_write(const struct proposal *proposal, char line[PROPOSAL_LIN
 	text_append(line, PROPOSAL_LINE_SIZE, " %s", proposal->text);
 }
 
-bool proposal_line_parse(const char *line, struct proposal *proposal)
+/* Checks only the syntax. */
+static bool parse_line(const char *line, struct proposal *proposal)
 {
 	struct redefinition *redefinition = &proposal->redefinition;
 	struct mirror_shape *shape = &redefinition->shape;
@@ -70,7 +72,7 @@ int proposal_line_store(const char *uuid, uint32_t ticket, const struct proposal
 	char line[PROPOSAL_LINE_SIZE];
 	char ending[ENDING_SIZE];
 
-	proposal_line_write(proposal, line);
+	write_line(proposal, line);
 	return table_cache_write(uuid, name_file(ticket, ending), line, strlen(line));
 }
 
@@ -80,7 +82,7 @@ bool proposal_line_load(const char *uuid, uint32_t ticket, struct proposal *prop
 	char ending[ENDING_SIZE];
 
 	line[table_cache_read(uuid, name_file(ticket, ending), line, sizeof(line) - 1)] = '\0';
-	return proposal_line_parse(line, proposal);
+	return parse_line(line, proposal);
 }
 
 void proposal_line_remove(const char *uuid, uint32_t ticket)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A proposal (cluster/state/record/proposal.h) as a line of text: that is how it gets from clogctl to the daemon, and from there to
- * the helper process.
+ * A proposal (cluster/state/record/proposal.h) as a line of text: that is how it gets from clogctl to the daemon.
  *
  * clogctl hands it over in a file under /run/clogd. A request on the control socket would be too short for it, and may come
  * from a user who must not be able to overwrite disks.
@@ -10,12 +9,6 @@
 #define CLOGD_DAEMONS_PROPOSAL_LINE_H
 
 #include "cluster/state/record/proposal.h"
-
-#define PROPOSAL_LINE_SIZE (PROPOSAL_TEXT_SIZE + 160)
-
-void proposal_line_write(const struct proposal *proposal, char line[PROPOSAL_LINE_SIZE]);
-/* Checks only the syntax. */
-bool proposal_line_parse(const char *line, struct proposal *proposal);
 
 /* `ticket` tells the files of several commands apart. 0 or a negative errno. */
 int proposal_line_store(const char *uuid, uint32_t ticket, const struct proposal *proposal);

@@ -18,7 +18,7 @@ static const char *name_in(const char *uuid)
 
 int device_dm_scan_log(const char *uuid, struct device_list *list)
 {
-	char *names[] = {(char *)(uintptr_t)name_in(uuid), NULL};
+	const char *names[] = {name_in(uuid), NULL};
 
 	return names[0] ? device_dm_scan_named(names, list) : device_dm_scan(list);
 }

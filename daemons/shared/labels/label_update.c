@@ -221,20 +221,24 @@ static bool has_spoilt_leg(const struct label_reading *reading)
 	return false;
 }
 
+int label_update_from(const struct label_record *daemons, const struct label_update *update)
+{
+	struct label_reading *reading = memory_new(1, sizeof(*reading));
+	int error = update_labels(daemons, update, reading);
+
+	if (update->checks_legs && has_spoilt_leg(reading))
+		error = -EUCLEAN;
+	free(reading);
+	return error;
+}
+
 int label_update(const char *uuid, const struct label_update *update)
 {
-	struct label_reading *reading;
 	struct label_record daemons;
-	int error;
 
 	if (!label_file_load(uuid, &daemons))
 		return -ENODATA;
 	if (!label_file_follow_daemon(&daemons) && update->layout_id)
 		return -EBUSY;
-	reading = memory_new(1, sizeof(*reading));
-	error = update_labels(&daemons, update, reading);
-	if (update->checks_legs && has_spoilt_leg(reading))
-		error = -EUCLEAN;
-	free(reading);
-	return error;
+	return label_update_from(&daemons, update);
 }

@@ -55,9 +55,11 @@ struct label_update {
 };
 
 /*
- * Gives the labels of a mirror whose devices exist what the daemon has published. 0; -EBUSY: the daemon has another layout by
- * now; -ESTALE: the labels have a newer one; or the error of the disks.
+ * Gives the labels of a mirror whose devices exist the disks and legs of `daemons`, a record that has followed the daemon's. 0;
+ * -EBUSY: that has another layout than the update; -ESTALE: the labels have a newer one; or the error of the disks.
  */
+int label_update_from(const struct label_record *daemons, const struct label_update *update);
+/* The same with what the daemon has published by now. -ENODATA: the mirror has no labels. */
 int label_update(const char *uuid, const struct label_update *update);
 
 #endif

@@ -214,7 +214,7 @@ def group_on_split_mirror_is_seen_once(lab: Lab) -> None:
     node.clogctl("leg", mirror.name, "fail", "2")
     internal = [f"{mirror.path}-clogd-{way}" for way in ("read", "write")]
     # What the daemon runs when a kernel has to look for resync work again.
-    wait_until(lambda: node.run(f"{lab.binary('clogd')} --device-helper suspend-resume {mirror.uuid} -", check=False).status == 0,
+    wait_until(lambda: node.run(f"{lab.binary('clogd')} --device-helper suspend-resume {mirror.uuid}", check=False).status == 0,
                "a suspend and resume of the internal mirror")
     settled(node)
     faults = [f"udev has probed {path}" for path in internal if "ID_FS_TYPE" in properties(node, path)]
@@ -239,5 +239,5 @@ def mirror_of_another_user_is_read(lab: Lab) -> None:
     as_unit = f"setpriv --bounding-set {CAPABILITIES}"
     node.run(f"chown nobody: {mirror.path} && chmod 600 {mirror.path}")
     assert "Permission denied" in node.run(f"{as_unit} head -c 1 {mirror.path}", check=False).err
-    node.run(f"{as_unit} {lab.binary('clogd')} --device-helper wake {mirror.uuid} -")
+    node.run(f"{as_unit} {lab.binary('clogd')} --device-helper wake {mirror.uuid}")
     assert not node.run("find /dev -maxdepth 1 -name 'clogd-node-*'").out

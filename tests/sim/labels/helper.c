@@ -21,6 +21,7 @@
 static struct legs_request request_for(const struct legs_layout *layout)
 {
 	return (struct legs_request){.uuid = process_current()->mirror->uuid,
+				     .record = process_current()->record,
 				     .has_layout = layout && layout->count,
 				     .layout = layout ? *layout : (struct legs_layout){0}};
 }
@@ -113,7 +114,8 @@ static bool try_repair(struct auto_repair *repair)
 	const struct process *process = process_current();
 	const struct proposal_status *status;
 
-	if (legs_child_plan_repair(process->mirror->uuid, repair))
+	process_renew_record();
+	if (legs_child_plan_repair(process->mirror->uuid, &process->record, repair))
 		return false;
 	if (!repair->is_due)
 		return true;

@@ -5,7 +5,10 @@
 
 #include "common/memory.h"
 #include "tests/sim/base/fiber.h"
+#include "tests/sim/kernel/kernel.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/node/store.h"
+#include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
 struct allocation {
@@ -18,6 +21,19 @@ void process_enter(struct node *node, struct mirror *mirror)
 	const struct process process = {.world = node->world, .node = node, .mirror = mirror};
 
 	*fiber_local() = arena_copy(&node->world->arena, &process, sizeof(process));
+	process_renew_record();
+}
+
+void process_renew_record(void)
+{
+	struct process *process = process_current();
+	const struct node *node = process->node;
+	const struct disk_set *disks = node->kernel->disk_sets[process->mirror->index];
+
+	process->record = (struct own_record){.node = node->id};
+	process->record.entry = store_published_entry(node, process->mirror->index);
+	if (disks)
+		process->record.disks = *disks;
 }
 
 struct process *process_current(void)

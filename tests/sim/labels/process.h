@@ -7,6 +7,8 @@
 #define CLOGD_SIM_PROCESS_H
 
 #include <stddef.h>
+
+#include "daemons/clogd/store/own_records.h"
 #include <stdint.h>
 
 struct legs_layout;
@@ -19,6 +21,7 @@ struct process {
 	struct world *world;
 	struct node *node;
 	struct mirror *mirror;
+	struct own_record record;       /* what a request to the helper carries */
 	struct table *table;            /* the last one that table_line() was asked for */
 	const struct legs_layout *used; /* that of shared/legs.h, when its attempt to start began */
 };
@@ -26,6 +29,8 @@ struct process {
 /* The calling fiber is such a process from now on. */
 void process_enter(struct node *node, struct mirror *mirror);
 struct process *process_current(void);
+/* Its record is the daemon's of now, as when it was entered. */
+void process_renew_record(void);
 /* It is about to change something: the power may fail here (world.step_trap). */
 void process_step(void);
 

@@ -111,8 +111,7 @@ static struct stack_observed observe(const struct command *command,
 	mirror->live.displaced = devices.displaced;
 	observed.devices[STACK_READ].exists = is_split(device->live);
 	if (command->mirror->labels) {
-		const struct legs_entry entry =
-			store_published_entry(command->node, command->index);
+		const struct legs_entry entry = process_current()->record.entry;
 
 		top->suspended = device->top.suspended;
 		observed.devices[STACK_READ].suspended = device->reads.suspended;

@@ -207,8 +207,7 @@ struct legs_devices legs_look_at_devices(const struct mirror_set *live,
 static uint8_t count_readable_legs(const struct mapped_device *device,
 				   const struct legs_layout *layout)
 {
-	const struct legs_entry entry =
-		store_published_entry(device->kernel->node, device->mirror->index);
+	const struct legs_entry entry = process_current()->record.entry;
 	struct stack_observed observed = {0};
 
 	observed.devices[STACK_WRITE].live.devices_id = device->live->devices_id;

@@ -264,16 +264,15 @@ static void tell_mirror(struct survey *survey, const struct mirror *mirror)
 	}
 }
 
-int hang_child_survey(char *const *words)
+int hang_child_survey(const struct helper_request *request)
 {
-	char *stalled = words[1];
 	struct device_list list = {0};
 	struct survey survey = {0};
 	int restore_error = multipath_restore();
 	int error = device_dm_scan(&list);
 
-	while (stalled)
-		need_device(&survey, strsep(&stalled, ","))->is_stalled = true;
+	for (const char *const *stalled = request->names; *stalled; stalled++)
+		need_device(&survey, *stalled)->is_stalled = true;
 	survey.mirrors = memory_new(list.count + 1, sizeof(*survey.mirrors));
 	for (size_t i = 0; i < list.count; i++)
 		add_mirror(&survey, &list.entries[i]);
@@ -295,17 +294,12 @@ int hang_child_survey(char *const *words)
 	return error;
 }
 
-int hang_child_release(char *const *words)
+int hang_child_release(const struct helper_request *request)
 {
-	char *devices = words[1];
-	const char **list = memory_new(strlen(devices) + 1, sizeof(*list));
 	size_t count = 0;
-	int error;
 
-	while (devices)
-		list[count++] = strsep(&devices, ",");
+	while (request->names[count])
+		count++;
 	device_child_protect();
-	error = multipath_release(list, count);
-	free((void *)list);
-	return error;
+	return multipath_release(request->names, count);
 }

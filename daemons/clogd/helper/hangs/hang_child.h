@@ -3,7 +3,9 @@
 #ifndef CLOGD_DAEMONS_HANG_CHILD_H
 #define CLOGD_DAEMONS_HANG_CHILD_H
 
-int hang_child_survey(char *const *words);
-int hang_child_release(char *const *words);
+struct helper_request;
+
+int hang_child_survey(const struct helper_request *request);
+int hang_child_release(const struct helper_request *request);
 
 #endif

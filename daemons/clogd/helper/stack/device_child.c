@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -22,10 +21,21 @@
 #define RESUME_PAUSE_MS 100
 #define READ_BYTES      4096
 
-/* Tries the last known device number first, and then searches all devices. */
-static int locate(struct device_entry *entry, bool has_hint)
+static struct device_entry last_known(const struct helper_request *request)
 {
-	return has_hint && device_dm_has_log(entry) ? 0 : device_dm_find(entry->uuid, entry);
+	const struct write_cache_device *device = &request->device.known.mirror;
+	struct device_entry entry = {.major_number = device->major_number,
+				     .minor_number = device->minor_number};
+
+	ulog_uuid_copy(entry.uuid, request->uuid);
+	return entry;
+}
+
+/* Tries the last known device number first, and then searches all devices. */
+static int locate(struct device_entry *entry)
+{
+	return entry->major_number && device_dm_has_log(entry) ? 0
+							       : device_dm_find(entry->uuid, entry);
 }
 
 /*
@@ -135,13 +145,13 @@ static int release(const struct device_entry *entry)
 }
 
 /* Since that was decided, the device may have got another table. */
-static int set_suspended(const struct device_entry *entry, char *const *words)
+static int set_suspended(const struct device_entry *entry, const struct helper_request *request)
 {
-	int error = device_dm_check_devices(entry, (uint32_t)strtoul(words[3], NULL, 10));
+	int error = device_dm_check_devices(entry, request->device.devices_id);
 
 	if (error)
 		return error;
-	return strcmp(words[0], HELPER_SUSPEND) == 0 ? hold(entry) : release(entry);
+	return request->action == HELPER_SUSPEND ? hold(entry) : release(entry);
 }
 
 static int reload(const struct device_entry *entry)
@@ -191,64 +201,58 @@ static int find_live(const char *uuid)
 	return error;
 }
 
-int device_child_act(char *const *words)
+int device_child_act(const struct helper_request *request)
 {
-	struct device_entry entry = {0};
-	bool wakes = strcmp(words[0], HELPER_WAKE) == 0;
-	bool holds = strcmp(words[0], HELPER_SUSPEND) == 0 || strcmp(words[0], HELPER_RESUME) == 0;
-	bool has_hint = device_node_parse(words[2], &entry.major_number, &entry.minor_number);
+	struct device_entry entry = last_known(request);
+	bool wakes = request->action == HELPER_WAKE;
+	bool holds = request->action == HELPER_SUSPEND || request->action == HELPER_RESUME;
 	int error;
 
-	if (snprintf(entry.uuid, sizeof(entry.uuid), "%s", words[1]) >= (int)sizeof(entry.uuid))
-		return -EINVAL;
-	if (strcmp(words[0], HELPER_LIVE) == 0)
+	if (request->action == HELPER_LIVE)
 		return find_live(entry.uuid);
-	error = locate(&entry, has_hint);
-	if (!error && strcmp(words[0], HELPER_ERRORS) == 0)
+	error = locate(&entry);
+	if (!error && request->action == HELPER_ERRORS)
 		return device_dm_errors(&entry);
 	if (!error && !wakes)
 		error = lock_table(&entry);
 	if (!error && holds)
-		return set_suspended(&entry, words);
+		return set_suspended(&entry, request);
 	if (!error)
 		error = check_idle(&entry);
 	if (error)
 		return error;
 	if (wakes)
 		return wake(&entry);
-	return strcmp(words[0], HELPER_RELOAD) == 0 ? reload(&entry) : cycle(&entry);
+	return request->action == HELPER_RELOAD ? reload(&entry) : cycle(&entry);
 }
 
-int device_child_list(char *const *words)
+int device_child_list(const struct helper_request *request)
 {
 	struct device_list devices = {0};
 	int error = device_dm_scan(&devices);
 
-	(void)words;
+	(void)request;
 	for (size_t i = 0; !error && i < devices.count; i++)
 		helper_answer(&devices.entries[i], sizeof(devices.entries[i]));
 	device_list_free(&devices);
 	return error;
 }
 
-static int find_legs(struct device_entry *entry, bool has_hint, char *const *known,
+static int find_legs(struct device_entry *entry, const struct device_legs *known,
 		     struct device_legs *legs)
 {
-	int error = has_hint ? device_dm_legs(entry, legs) : -ENOENT;
+	int error = entry->major_number ? device_dm_legs(entry, legs) : -ENOENT;
 
 	if (error)
-		error = locate(entry, false);
+		error = device_dm_find(entry->uuid, entry);
 	if (!error && legs->count == 0)
 		error = device_dm_legs(entry, legs);
 	/*
 	 * A mirror that is being removed is no longer listed when it is suspended, so use the legs that the daemon
 	 * knows.
 	 */
-	for (; error && *known && legs->count < MIRROR_LEGS_MAX; known++) {
-		struct write_cache_device *leg = &legs->devices[legs->count];
-
-		legs->count += device_node_parse(*known, &leg->major_number, &leg->minor_number);
-	}
+	if (error)
+		*legs = *known;
 	return legs->count > 0 ? 0 : error;
 }
 
@@ -286,16 +290,12 @@ static int flush_legs(const struct device_legs *legs)
 	return result || caches.count > 0 ? result : -ENODATA;
 }
 
-int device_child_flush(char *const *words)
+int device_child_flush(const struct helper_request *request)
 {
-	struct device_entry entry = {0};
+	struct device_entry entry = last_known(request);
 	struct helper_flushed found = {0};
-	bool has_hint = device_node_parse(words[2], &entry.major_number, &entry.minor_number);
-	int error;
+	int error = find_legs(&entry, &request->device.known.legs, &found.legs);
 
-	if (snprintf(entry.uuid, sizeof(entry.uuid), "%s", words[1]) >= (int)sizeof(entry.uuid))
-		return -EINVAL;
-	error = find_legs(&entry, has_hint, words + 3, &found.legs);
 	if (error)
 		return error;
 	found.mirror = (struct write_cache_device){entry.major_number, entry.minor_number};

@@ -3,9 +3,11 @@
 #ifndef CLOGD_DAEMONS_DEVICE_CHILD_H
 #define CLOGD_DAEMONS_DEVICE_CHILD_H
 
-int device_child_act(char *const *words);
-int device_child_flush(char *const *words);
-int device_child_list(char *const *words);
+struct helper_request;
+
+int device_child_act(const struct helper_request *request);
+int device_child_flush(const struct helper_request *request);
+int device_child_list(const struct helper_request *request);
 
 /*
  * Before the helper suspends a mirror. Blocks all signals, because one makes the kernel abandon the suspend: dm-mirror

@@ -3,9 +3,11 @@
 #ifndef CLOGD_DAEMONS_LEGS_CHILD_H
 #define CLOGD_DAEMONS_LEGS_CHILD_H
 
-int legs_child_act(char *const *words);
-int legs_child_errors(char *const *words);
-int legs_child_repair(char *const *words);
-int legs_child_auto_repair(char *const *words);
+struct helper_request;
+
+int legs_child_act(const struct helper_request *asked);
+int legs_child_errors(const struct helper_request *request);
+int legs_child_repair(const struct helper_request *request);
+int legs_child_auto_repair(const struct helper_request *asked);
 
 #endif

@@ -15,7 +15,7 @@
 struct choosing {
 	const struct disk_roots *roots;
 	struct legs_mirror *mirror;
-	struct disk_set set;
+	struct disk_set set; /* borrowed; empty unless it is of the administrator's table */
 	uint32_t node;
 	struct disk_paths paths;
 	struct disk_devices former; /* what the devices of the tables are now */
@@ -273,7 +273,7 @@ static void apply_choice(struct choosing *choosing, bool log_is_by_path)
 void legs_child_choose(const struct disk_roots *roots, const struct legs_request *request,
 		       struct legs_mirror *mirror)
 {
-	struct choosing choosing = {.roots = roots, .mirror = mirror};
+	struct choosing choosing = {.roots = roots, .mirror = mirror, .node = request->record.node};
 	const char *log = live_log_device(mirror);
 	uint32_t devices_id = mirror->configured.devices_id;
 	uint16_t unverified;
@@ -290,9 +290,8 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 		return;
 	choosing.open = mirror->live_places & (uint16_t)~choosing.former.list.absent;
 	unused = (uint16_t)~choosing.open;
-	if (disk_set_file_load(request->uuid, &choosing.set, &choosing.node) &&
-	    choosing.set.shape.devices_id != devices_id)
-		disk_set_free(&choosing.set);
+	if (request->record.disks.shape.devices_id == devices_id)
+		choosing.set = request->record.disks;
 	disk_set_file_load_paths(request->uuid, devices_id, &choosing.paths);
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		if (word_of(&mirror->configured, place) && !(choosing.open & PLACE_BIT(place)) &&
@@ -303,5 +302,4 @@ void legs_child_choose(const struct disk_roots *roots, const struct legs_request
 	choose(&choosing, (unverified & unused) | find_paths(&choosing, unused));
 	drop_unknown(&choosing);
 	apply_choice(&choosing, log && *log == '/');
-	disk_set_free(&choosing.set);
 }

@@ -35,26 +35,29 @@ void legs_child_add_spares(struct mirror_line *line)
 
 static int load_configured(const struct legs_request *request, struct legs_mirror *mirror)
 {
+	const struct disk_set *set = &request->record.disks;
 	const char *uuid = request->uuid;
 	int error =
 		next_table_find_configured(uuid, request->configured_id, &mirror->configured_table);
 
-	if (error && next_table_derive(uuid, request->configured_id, &mirror->table) == 0)
+	if (error && set->shape.devices_id == request->configured_id &&
+	    next_table_derive(uuid, set, &mirror->table) == 0)
 		error = next_table_find_configured(uuid, request->configured_id,
 						   &mirror->configured_table);
 	return error;
 }
 
-static void follow_redefinition(const char *uuid, struct legs_mirror *mirror)
+static void follow_redefinition(const struct legs_request *request, struct legs_mirror *mirror)
 {
+	const char *uuid = request->uuid;
 	struct next_table next;
 
 	mirror->redefined_sectors = 0;
 	mirror->has_former_log = false;
 	if (!next_table_load(uuid, mirror->configured.devices_id, &next))
 		return;
-	mirror->redefined_sectors =
-		next_table_wanted_sectors(uuid, &next, mirror->table.length_sectors);
+	mirror->redefined_sectors = next_table_wanted_sectors(uuid, &request->record.disks, &next,
+							      mirror->table.length_sectors);
 	mirror->has_former_log = next.base_id != next.devices_id &&
 				 mirror->live.devices_id == next.base_live_id &&
 				 next.sources[LEGS_LOG_PLACE] != LEGS_LOG_PLACE;
@@ -64,16 +67,10 @@ static void follow_redefinition(const char *uuid, struct legs_mirror *mirror)
 }
 
 /* A labelled mirror never shrinks. A node that was starting it while it grew has had no vote, and so has no next table. */
-static void follow_growth(const char *uuid, struct legs_mirror *mirror)
+static void follow_growth(const struct mirror_shape *shape, struct legs_mirror *mirror)
 {
-	struct disk_set set;
-	uint32_t node;
-
-	if (mirror->kind != MIRROR_LABELLED || !disk_set_file_load(uuid, &set, &node))
-		return;
-	if (set.shape.devices_id == mirror->configured.devices_id)
-		mirror->redefined_sectors = set.shape.size_sectors;
-	disk_set_free(&set);
+	if (mirror->kind == MIRROR_LABELLED && shape->devices_id == mirror->configured.devices_id)
+		mirror->redefined_sectors = shape->size_sectors;
 }
 
 /* The administrator's table is saved while it is live, because clogd's own tables name only the legs in use. */
@@ -96,8 +93,8 @@ static int find_configured(const struct legs_request *request, struct legs_mirro
 	legs_child_add_spares(&mirror->configured);
 	/* "clogctl tune" may have changed it since that table was saved. */
 	mirror->configured.type = mirror->live.type;
-	follow_redefinition(request->uuid, mirror);
-	follow_growth(request->uuid, mirror);
+	follow_redefinition(request, mirror);
+	follow_growth(&request->record.disks.shape, mirror);
 	legs_child_choose(&DISK_ROOTS, request, mirror);
 	if (mirror->disks.list.shape.size_sectors < mirror->redefined_sectors)
 		mirror->disks.list.shape.size_sectors = mirror->redefined_sectors;
@@ -136,7 +133,8 @@ int legs_child_find(const struct legs_request *request, struct legs_mirror *mirr
 	mirror->kind = find_kind(request->uuid, &mirror->live);
 	error = find_configured(request, mirror);
 	if (!error && mirror->kind >= MIRROR_ADOPTED &&
-	    legs_child_attach_members(request->uuid, mirror->names.user, &mirror->disks.list))
+	    legs_child_attach_members(request->uuid, &request->record.disks, mirror->names.user,
+				      &mirror->disks.list))
 		error = find_configured(request, mirror);
 	return error;
 }

@@ -102,21 +102,18 @@ static bool is_claimed(const char *number, int tries)
 }
 
 /* The legs in use may have smaller sectors than a leg that is missing. 0: the size is not known. */
-static uint32_t find_sector_bytes(const char *uuid, const struct legs_mirror *mirror)
+static uint32_t find_sector_bytes(const struct mirror_shape *shape,
+				  const struct legs_mirror *mirror)
 {
 	uint32_t live = leg_disk_mirror_sector_bytes(LEG_DISK_SYSFS, &mirror->live);
-	uint32_t recorded = 0;
-	struct disk_set set;
-	uint32_t node;
+	uint32_t recorded =
+		shape->devices_id == mirror->configured.devices_id ? shape->sector_bytes : 0;
 
-	if (disk_set_file_load(uuid, &set, &node) &&
-	    set.shape.devices_id == mirror->configured.devices_id)
-		recorded = set.shape.sector_bytes;
-	disk_set_free(&set);
 	return recorded && live > recorded ? live : recorded;
 }
 
-static struct needs needs_of(const char *uuid, const struct legs_mirror *mirror, uint8_t place)
+static struct needs needs_of(const struct mirror_shape *shape, const struct legs_mirror *mirror,
+			     uint8_t place)
 {
 	struct needs needs = {.is_live =
 				      mirror->live_places & ~mirror->displaced & PLACE_BIT(place)};
@@ -126,7 +123,7 @@ static struct needs needs_of(const char *uuid, const struct legs_mirror *mirror,
 
 	if (place != LEGS_LOG_PLACE) {
 		needs.sectors = strtoull(mirror->configured.legs[place].offset, NULL, 10) + length;
-		needs.sector_bytes = needs.is_live ? 0 : find_sector_bytes(uuid, mirror);
+		needs.sector_bytes = needs.is_live ? 0 : find_sector_bytes(shape, mirror);
 	} else if (region_size) {
 		needs.sectors =
 			disklog_size_bytes((length + region_size - 1) / region_size, 512) / 512;
@@ -137,7 +134,7 @@ static struct needs needs_of(const char *uuid, const struct legs_mirror *mirror,
 static enum disk_obstacle judge_place(const struct legs_request *request,
 				      const struct legs_mirror *mirror, uint8_t place, bool answers)
 {
-	const struct needs needs = needs_of(request->uuid, mirror, place);
+	const struct needs needs = needs_of(&request->record.disks.shape, mirror, place);
 	const char *device = mirror->disks.numbers[place];
 	const char *id = mirror->disks.list.ids[place];
 	enum disk_obstacle obstacle;

@@ -11,20 +11,35 @@
 #include "daemons/shared/labels/label_scan.h"
 #include "daemons/shared/labels/label_update.h"
 
+static bool follow_daemon(const struct legs_request *request, struct label_record *record)
+{
+	return label_follow(record, &request->record.disks, &request->record.entry);
+}
+
+static int update_labels(const struct legs_request *request, const struct label_update *update)
+{
+	struct label_record record;
+
+	if (!label_file_load(request->uuid, &record))
+		return -ENODATA;
+	if (!follow_daemon(request, &record) && update->layout_id)
+		return -EBUSY;
+	return label_update_from(&record, update);
+}
+
 int legs_child_secure_labels(const struct legs_request *request)
 {
 	const struct label_update update = {.layout_id = request->layout.devices_id,
 					    .timeout_ms = LABEL_DISK_HURRIED_MS};
 
 	return request->has_layout && label_mirror_is_labelled(request->uuid)
-		       ? label_update(request->uuid, &update)
+		       ? update_labels(request, &update)
 		       : 0;
 }
 
 void legs_child_refresh_labels(const struct legs_request *request)
 {
-	(void)label_update(request->uuid,
-			   &(struct label_update){.timeout_ms = LABEL_DISK_HURRIED_MS});
+	(void)update_labels(request, &(struct label_update){.timeout_ms = LABEL_DISK_HURRIED_MS});
 }
 
 int legs_child_advance_labels(const struct legs_request *request)
@@ -32,7 +47,7 @@ int legs_child_advance_labels(const struct legs_request *request)
 	const struct label_update update = {
 		.advances = true, .checks_legs = true, .timeout_ms = LABEL_DISK_HURRIED_MS};
 
-	return label_update(request->uuid, &update);
+	return update_labels(request, &update);
 }
 
 /* --- the look --- */
@@ -186,13 +201,13 @@ static void search(struct look *look)
 static void judge(struct look *look, uint16_t places)
 {
 	if (!label_file_load(look->request->uuid, &look->newest) ||
-	    !label_file_follow_daemon(&look->newest) ||
+	    !follow_daemon(look->request, &look->newest) ||
 	    look->newest.shape.devices_id != look->list->shape.devices_id)
 		return;
 	label_reading_take_members(&look->newest, places & look->in_use, LABEL_DISK_HURRIED_MS,
 				   &look->reading);
 	look->newest = look->reading.newest;
-	if (!label_file_follow_daemon(&look->newest))
+	if (!follow_daemon(look->request, &look->newest))
 		return;
 	for (uint8_t place = 0; place < LEGS_MAX; place++) {
 		if (!(places & PLACE_BIT(place)))

@@ -241,9 +241,9 @@ static bool had_errors(const char *name)
  * Lists the mirrors that have a leg with any status but A (alive), because the kernel may hold writes even after a transient
  * error. Also those that an earlier daemon has suspended in order to change their legs.
  */
-int legs_child_errors(char *const *words)
+int legs_child_errors(const struct helper_request *request)
 {
-	char *const *names = words + 1;
+	const char *const *names = request->names;
 	struct device_list list = {0};
 	int error = *names ? device_dm_scan_named(names, &list) : device_dm_scan(&list);
 

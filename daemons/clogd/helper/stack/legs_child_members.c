@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "cluster/state/label/label_verdict.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/labels/label_member.h"
 
@@ -18,22 +19,19 @@ static bool attach(const char *uuid, const char *name, const char *id, uint8_t p
 	return label_member_map(name, id, NULL, device) == 0;
 }
 
-bool legs_child_attach_members(const char *uuid, const char *name, const struct disk_list *disks)
+bool legs_child_attach_members(const char *uuid, const struct disk_set *set, const char *name,
+			       const struct disk_list *disks)
 {
 	bool has_attached = false;
-	struct disk_set set;
-	uint32_t node;
 
-	if (!disks->absent || !disk_set_file_load(uuid, &set, &node))
+	if (set->shape.devices_id != disks->shape.devices_id)
 		return false;
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
-		const char *id = disk_set_id_at(&set, place, LABEL_ID_PREFIX);
+		const char *id = disk_set_id_at(set, place, LABEL_ID_PREFIX);
 
-		if (disks->absent & (1U << place) &&
-		    set.shape.devices_id == disks->shape.devices_id && label_is_id(id))
+		if (disks->absent & PLACE_BIT(place) && label_is_id(id))
 			has_attached |= attach(uuid, name, id, place);
 	}
-	disk_set_free(&set);
 	return has_attached;
 }
 
@@ -46,7 +44,8 @@ void legs_child_detach_former(const struct next_table *next)
 
 /* --- changes that are due --- */
 
-int legs_child_plan_repair(const char *uuid, struct auto_repair *repair)
+int legs_child_plan_repair(const char *uuid, const struct own_record *own,
+			   struct auto_repair *repair)
 {
 	struct label_record record;
 	struct legs_layout layout;
@@ -56,7 +55,7 @@ int legs_child_plan_repair(const char *uuid, struct auto_repair *repair)
 	*repair = (struct auto_repair){0};
 	if (!label_file_load(uuid, &record))
 		return 0;
-	if (!label_file_follow_daemon(&record))
+	if (!label_follow(&record, &own->disks, &own->entry))
 		return -EBUSY;
 	if (record.shape.count - record.shape.spares <= 2)
 		return 0;

@@ -4,16 +4,19 @@
 #define CLOGD_DAEMONS_LEGS_CHILD_MEMBERS_H
 
 #include "cluster/state/label/auto_repair.h"
+#include "daemons/clogd/store/own_records.h"
 #include "daemons/shared/files/next_table.h"
 
 /*
  * Gives each labelled disk of the mirror its device (label_member.h), which this node lacks if it has not voted on the
  * disk. `disks`: those that it has found. Returns whether there is a new one.
  */
-bool legs_child_attach_members(const char *uuid, const char *name, const struct disk_list *disks);
+bool legs_child_attach_members(const char *uuid, const struct disk_set *set, const char *name,
+			       const struct disk_list *disks);
 /* Removes the devices of the disks that have left, unless they are still open. */
 void legs_child_detach_former(const struct next_table *next);
 /* Finds out whether a leg is due to leave. 0, or a negative errno if that cannot be told now; `kept` is filled even then. */
-int legs_child_plan_repair(const char *uuid, struct auto_repair *repair);
+int legs_child_plan_repair(const char *uuid, const struct own_record *own,
+			   struct auto_repair *repair);
 
 #endif

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The I/O of a repair (cluster/state/log/repair.h), directly on the legs of the live table. */
-#include <inttypes.h>
 #include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -109,17 +108,6 @@ static int lock_repairs(const char *name)
 	return error;
 }
 
-static bool parse_task(const char *word, struct repair_task *task)
-{
-	int may_write;
-
-	if (sscanf(word, "%" SCNu32 ":%" SCNu64 ":%" SCNu64 ":%" SCNu8 ":%d", &task->devices_id,
-		   &task->region.first, &task->region.count, &task->complete, &may_write) != 5)
-		return false;
-	task->may_write = may_write;
-	return true;
-}
-
 /* With the lock held. `name`: the device with the mirror target. */
 static int repair(const char *name, struct repair_task *task)
 {
@@ -156,13 +144,12 @@ static int repair(const char *name, struct repair_task *task)
 	return error;
 }
 
-int legs_child_repair(char *const *words)
+int legs_child_repair(const struct helper_request *request)
 {
-	struct repair_task task;
+	struct repair_task task = request->repair;
 	struct legs_names names;
 	bool is_split = false;
-	int error = parse_task(words[2], &task) ? legs_child_find_names(words[1], &names, &is_split)
-						: -EINVAL;
+	int error = legs_child_find_names(request->uuid, &names, &is_split);
 	int lock = error ? error : lock_repairs(names.user);
 
 	if (lock < 0)

@@ -19,6 +19,7 @@ struct legs_request {
 	uint32_t configured_id;
 	struct legs_layout layout;
 	struct legs_orders orders;
+	struct own_record record; /* its disks are borrowed */
 };
 
 /* What the helper finds. */

@@ -139,9 +139,9 @@ static bool maps_labelled_disk(const char *device)
 	return label_is_id(id);
 }
 
-int limits_child_update(char *const *words)
+int limits_child_update(const struct helper_request *request)
 {
-	char *const *devices = words + 1;
+	const char *const *devices = request->names;
 	struct device_list mirrors = {0};
 	struct names names = {0};
 	int result = 0;
@@ -156,7 +156,7 @@ int limits_child_update(char *const *words)
 		result = result ? result : error;
 		block_tree_holders(*devices, &names, add_name);
 	}
-	error = names.count ? device_dm_scan_named(names.list, &mirrors) : 0;
+	error = names.count ? device_dm_scan_named((const char *const *)names.list, &mirrors) : 0;
 	result = result ? result : error;
 	for (size_t i = 0; i < mirrors.count; i++) {
 		error = reload_with_locks(&mirrors.entries[i], update_devices, NULL);

@@ -9,7 +9,9 @@
 #ifndef CLOGD_DAEMONS_LIMITS_CHILD_H
 #define CLOGD_DAEMONS_LIMITS_CHILD_H
 
+struct helper_request;
+
 /* HELPER_LIMITS. Returns 0 or a negative errno; -EBUSY: a mirror is being changed, or a leg has had an error. */
-int limits_child_update(char *const *words);
+int limits_child_update(const struct helper_request *request);
 
 #endif

@@ -6,7 +6,6 @@
 
 #include "daemons/clogd/helper/stack/legs_child_request.h"
 #include "daemons/shared/dm/split_mirror.h"
-#include "daemons/shared/files/label_file.h"
 #include "daemons/shared/files/table_cache.h"
 
 const char *observe_name(const struct legs_names *names, enum stack_role role)
@@ -78,11 +77,10 @@ static int observe_device(const struct legs_request *request, const struct legs_
 
 static void choose_reads(const struct legs_request *request, struct stack_observed *observed)
 {
-	struct legs_entry entry = {0};
-	bool is_known = request->has_layout && label_file_load_entry(request->uuid, &entry);
+	const struct own_record *record = &request->record;
 
-	stack_choose_reads(observed, is_known ? &request->layout : NULL, &entry,
-			   label_file_load_preferred(request->uuid));
+	stack_choose_reads(observed, request->has_layout ? &request->layout : NULL, &record->entry,
+			   record->has_preferred ? record->preferred : -1);
 }
 
 int observe_stack(const struct legs_request *request, const struct legs_mirror *mirror,

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/helper/vote/prepare.h"
 
-#include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -11,7 +9,6 @@
 #include "daemons/clogd/helper/vote/prepare_label.h"
 #include "daemons/clogd/helper/vote/prepare_redefine.h"
 #include "daemons/clogd/helper/vote/prepare_tune.h"
-#include "daemons/shared/files/proposal_line.h"
 #include "daemons/shared/tasks/claim_task.h"
 #include "daemons/shared/tasks/label_task.h"
 #include "daemons/shared/tasks/redefine_text.h"
@@ -54,18 +51,17 @@ static bool dispatch(const struct prepare_request *request, struct vote *vote)
 	return task(request, vote);
 }
 
-int prepare_vote(char *const *words)
+int prepare_vote(const struct helper_request *asked)
 {
-	struct proposal proposal;
-	struct prepare_request request = {
-		.uuid = words[1], .serial = strtoull(words[2], NULL, 10), .proposal = &proposal};
+	struct prepare_request request = {.uuid = asked->uuid,
+					  .serial = asked->serial,
+					  .proposal = asked->proposal,
+					  .record = &asked->record};
 	struct vote vote = {0};
 	char reason[VOTE_REASON_SIZE];
 
-	if (!proposal_line_parse(words[3], &proposal))
-		return -EINVAL;
-	(void)alarm(proposal.timeout_ms / 1000 + 1);
-	request.json = json_tokener_parse(proposal.text);
+	(void)alarm(asked->proposal->timeout_ms / 1000 + 1);
+	request.json = json_tokener_parse(asked->proposal->text);
 	vote.agrees = json_object_is_type(request.json, json_type_object)
 			      ? dispatch(&request, &vote)
 			      : vote_refuse(&vote, "its clogd cannot read the request");

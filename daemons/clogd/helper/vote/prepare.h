@@ -6,7 +6,9 @@
 #ifndef CLOGD_DAEMONS_PREPARE_H
 #define CLOGD_DAEMONS_PREPARE_H
 
+struct helper_request;
+
 /* HELPER_VOTE. Returns 0 or a negative errno. */
-int prepare_vote(char *const *words);
+int prepare_vote(const struct helper_request *asked);
 
 #endif

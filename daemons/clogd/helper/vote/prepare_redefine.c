@@ -440,7 +440,7 @@ static bool prepare(const struct prepare_request *request, struct vote *vote, bo
 {
 	struct preparation preparation = {
 		.request = request, .vote = vote, .only_checks = only_checks};
-	struct legs_request search = {.uuid = request->uuid};
+	struct legs_request search = {.uuid = request->uuid, .record = *request->record};
 	int error;
 
 	if (!redefine_text_decode(request->json, &preparation.text))
@@ -480,7 +480,7 @@ bool prepare_await_table(const struct prepare_request *request, struct vote *vot
 		clock_pause_ms(POLL_MS);
 	if (redefine_text_decode(request->json, &text) &&
 	    next_table_load(request->uuid, text.redefinition.shape.devices_id, &next) &&
-	    next_table_agreed_sectors(request->uuid, &next))
+	    next_table_agreed_sectors(&request->record->disks, &next))
 		legs_child_detach_former(&next);
 	return true;
 }
@@ -488,17 +488,13 @@ bool prepare_await_table(const struct prepare_request *request, struct vote *vot
 bool prepare_release_disks(const struct prepare_request *request, struct vote *vote)
 {
 	struct redefine_text text;
-	struct disk_set set;
-	uint32_t node;
+	const struct disk_set *set = &request->record->disks;
 
 	if (!redefine_text_decode(request->json, &text))
 		return vote_refuse(vote, "its clogd cannot read the request");
-	if (!disk_set_file_load(request->uuid, &set, &node))
-		return true;
-	for (uint8_t place = 0; place < DISK_PLACES; place++)
+	for (uint8_t place = 0; set->shape.devices_id && place < DISK_PLACES; place++)
 		if (label_is_id(text.labels[place]) &&
-		    disk_set_place_of(&set, text.labels[place]) < 0)
+		    disk_set_place_of(set, text.labels[place]) < 0)
 			(void)label_member_detach(text.labels[place]);
-	disk_set_free(&set);
 	return true;
 }

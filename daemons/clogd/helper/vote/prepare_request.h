@@ -6,10 +6,12 @@
 #include <json-c/json.h>
 
 #include "cluster/state/record/proposal.h"
+#include "daemons/clogd/store/own_records.h"
 
 struct prepare_request {
 	const char *uuid;
 	uint64_t serial;
+	const struct own_record *record; /* of the mirror with that uuid, when the vote began */
 	const struct proposal *proposal;
 	struct json_object *json; /* its text; it comes from another node, and must be checked */
 };

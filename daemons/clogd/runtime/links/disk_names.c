@@ -41,33 +41,28 @@ static void keep(struct leg_saves *saves, const char *uuid, const struct seen_di
 	bytes_free(&file);
 }
 
-void disk_names_follow(struct leg_saves *saves, const struct disk_devices *disks,
-		       struct leg_devices *devices)
+void disk_names_follow(struct leg_saves *saves, const struct disk_set *set,
+		       const struct disk_devices *disks, struct leg_devices *devices)
 {
 	const char *uuid = devices->uuid;
 	struct label_record record;
 	bool is_labelled = label_file_load(uuid, &record);
+	bool is_same_set = set->shape.devices_id == disks->list.shape.devices_id;
 	struct seen_disks seen;
-	struct disk_set set;
-	uint32_t node;
 
 	memcpy(devices->numbers, disks->numbers, sizeof(devices->numbers));
 	disk_set_file_load_seen(uuid, &seen);
 	if (note_present(disks, devices, &seen))
 		keep(saves, uuid, &seen, is_labelled);
-	if (disk_set_file_load(uuid, &set, &node) &&
-	    set.shape.devices_id != disks->list.shape.devices_id)
-		disk_set_free(&set);
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
-		const char *id = *disks->list.ids[place]
-					 ? disks->list.ids[place]
-					 : disk_set_id_at(&set, place, LABEL_ID_PREFIX);
+		const char *id = disks->list.ids[place];
 
+		if (!*id && is_same_set)
+			id = disk_set_id_at(set, place, LABEL_ID_PREFIX);
 		devices->seen[place] =
 			*id ? disk_set_file_find_seen(uuid, is_labelled ? &record : NULL, id)
 			    : (struct seen_disk){0};
 	}
-	disk_set_free(&set);
 }
 
 static void report_leg(const struct leg_devices *devices, uint8_t place,
@@ -87,21 +82,19 @@ static void report_leg(const struct leg_devices *devices, uint8_t place,
 			    place + 1, name);
 }
 
-void disk_names_report_change(const struct leg_devices *devices, const void *bytes, size_t size)
+void disk_names_report_change(const struct leg_devices *devices, const struct legs_entry *former,
+			      const struct legs_entry *entry)
 {
-	struct legs_entry former;
-	struct legs_entry entry;
 	uint16_t changed;
 
 	/* Under another device-set number, a place may be another disk's. */
-	if (!devices || !legs_entry_load(bytes, size, &entry) ||
-	    !label_file_load_entry(devices->uuid, &former) ||
-	    (former.epoch && former.configured_id != entry.configured_id))
+	if (!devices || !entry->epoch ||
+	    (former->epoch && former->configured_id != entry->configured_id))
 		return;
-	changed = former.epoch ? legs_places_in_use(&former.layout)
-			       : PLACE_BIT(entry.configured - entry.spares) - 1;
-	changed ^= legs_places_in_use(&entry.layout);
-	for (uint8_t place = 0; place < entry.configured; place++)
+	changed = former->epoch ? legs_places_in_use(&former->layout)
+				: PLACE_BIT(entry->configured - entry->spares) - 1;
+	changed ^= legs_places_in_use(&entry->layout);
+	for (uint8_t place = 0; place < entry->configured; place++)
 		if (changed & PLACE_BIT(place))
-			report_leg(devices, place, &entry);
+			report_leg(devices, place, entry);
 }

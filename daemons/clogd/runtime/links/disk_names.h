@@ -6,10 +6,14 @@
 #include "daemons/clogd/control/status_json.h"
 #include "daemons/clogd/store/leg_saves.h"
 
-/* A helper has found these devices. Fills in `devices`, and remembers the names for clogctl and for later daemons. */
-void disk_names_follow(struct leg_saves *saves, const struct disk_devices *disks,
-		       struct leg_devices *devices);
-/* Logs which legs go out of use or come back with this encoded entry. To be called before it is published. */
-void disk_names_report_change(const struct leg_devices *devices, const void *bytes, size_t size);
+/*
+ * A helper has found these devices for the mirror with this disk set. Fills in `devices`, and remembers the names for clogctl and
+ * for later daemons.
+ */
+void disk_names_follow(struct leg_saves *saves, const struct disk_set *set,
+		       const struct disk_devices *disks, struct leg_devices *devices);
+/* Logs which legs go out of use or come back from one entry to the next. `devices` may be NULL. */
+void disk_names_report_change(const struct leg_devices *devices, const struct legs_entry *former,
+			      const struct legs_entry *entry);
 
 #endif

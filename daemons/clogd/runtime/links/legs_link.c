@@ -15,7 +15,6 @@
 #include "daemons/clogd/runtime/links/repairs.h"
 #include "daemons/clogd/runtime/links/saved_link.h"
 #include "daemons/clogd/runtime/loop/runtime_state.h"
-#include "daemons/shared/files/label_file.h"
 #include "daemons/shared/files/next_table.h"
 
 /* --- ports --- */
@@ -28,32 +27,31 @@ static void port_look(void *context, const char *uuid, uint32_t configured_id,
 	struct runtime *runtime = context;
 
 	removals_helper_begins(&runtime->removals, uuid);
-	leg_tasks_start(&runtime->legs, LEG_LOOK, uuid, configured_id, layout, orders);
+	leg_tasks_start(&runtime->legs, HELPER_LOOK, uuid, configured_id, layout, orders);
 }
 
 static void port_change(void *context, const char *uuid, uint32_t configured_id,
 			const struct legs_layout *layout)
 {
-	leg_tasks_start(&((struct runtime *)context)->legs, LEG_CHANGE, uuid, configured_id, layout,
-			no_orders);
+	leg_tasks_start(&((struct runtime *)context)->legs, HELPER_CHANGE, uuid, configured_id,
+			layout, no_orders);
 }
 
 static void port_use(void *context, const char *uuid, uint32_t configured_id,
 		     const struct legs_layout *layout)
 {
-	leg_tasks_start(&((struct runtime *)context)->legs, LEG_USE, uuid, configured_id, layout,
+	leg_tasks_start(&((struct runtime *)context)->legs, HELPER_USE, uuid, configured_id, layout,
 			no_orders);
 }
 
 static void port_prefer(void *context, const char *uuid, int place)
 {
-	(void)context;
-	label_file_publish_preferred(uuid, place);
+	own_records_prefer(&((struct runtime *)context)->records, uuid, place);
 }
 
 static void port_identify(void *context, const char *uuid, uint32_t devices_id)
 {
-	leg_tasks_start(&((struct runtime *)context)->legs, LEG_IDENTIFY, uuid, devices_id, NULL,
+	leg_tasks_start(&((struct runtime *)context)->legs, HELPER_IDENTIFY, uuid, devices_id, NULL,
 			no_orders);
 }
 
@@ -62,7 +60,7 @@ static void port_advance(void *context, const char *uuid)
 	struct runtime *runtime = context;
 
 	removals_helper_begins(&runtime->removals, uuid);
-	leg_tasks_start(&runtime->legs, LEG_ADVANCE, uuid, 0, NULL, no_orders);
+	leg_tasks_start(&runtime->legs, HELPER_ADVANCE, uuid, 0, NULL, no_orders);
 }
 
 static void port_repair(void *context, const char *uuid, const struct repair_task *task)
@@ -125,7 +123,8 @@ static void located(void *context, const char *uuid, const struct disk_devices *
 		ulog_uuid_copy(devices->uuid, uuid);
 		uuidmap_add(&runtime->leg_devices, devices->uuid, devices);
 	}
-	disk_names_follow(runtime->leg_saves, disks, devices);
+	disk_names_follow(runtime->leg_saves, &own_records_find(&runtime->records, uuid)->disks,
+			  disks, devices);
 }
 
 void legs_link_table_removed(struct runtime *runtime, const char *uuid)
@@ -207,6 +206,7 @@ void legs_link_init(struct runtime *runtime)
 	runtime->legs = (struct leg_tasks){
 		.workers = runtime->workers,
 		.saves = runtime->leg_saves,
+		.records = &runtime->records,
 		.context = runtime,
 		.identified = identified,
 		.located = located,

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/state/label/label_verdict.h"
 #include "common/memory.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/loop/runtime_state.h"
@@ -26,6 +27,7 @@ void preferences_forget(struct runtime *runtime, const char *uuid)
 /* Returns why not, or NULL. */
 static const char *prefer(struct runtime *runtime, const char *uuid, unsigned int leg)
 {
+	const struct own_record *own = own_records_find(&runtime->records, uuid);
 	struct label_record record;
 
 	if (!runtime->engine)
@@ -36,7 +38,7 @@ static const char *prefer(struct runtime *runtime, const char *uuid, unsigned in
 	if (leg && !runtime->options->replace_legs)
 		return "this node has 'replace-legs = off', so clogd cannot change the leg that it "
 		       "reads\n";
-	if (!label_file_follow_daemon(&record))
+	if (!label_follow(&record, &own->disks, &own->entry))
 		return "its disks are being changed: try again\n";
 	if (leg > record.shape.count)
 		return "it has no such leg\n";

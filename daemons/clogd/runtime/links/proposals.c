@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/runtime/links/proposals.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -92,10 +91,8 @@ struct preparation {
 	struct work work; /* first */
 	struct lane lane;
 	struct runtime *runtime;
-	char uuid[ULOG_UUID_SIZE];
-	uint64_t serial;
-	enum proposal_kind kind;
-	char line[PROPOSAL_LINE_SIZE];
+	struct helper_request request; /* owns its record */
+	struct proposal proposal;
 	struct vote vote;
 };
 
@@ -103,12 +100,8 @@ static void run(struct work *work)
 {
 	struct preparation *preparation = (struct preparation *)work;
 	struct vote *vote = &preparation->vote;
-	char serial[24];
-	const char *words[] = {HELPER_VOTE, preparation->uuid, serial, preparation->line, NULL};
-	int error;
+	int error = device_helper_ask_one(&preparation->request, vote, sizeof(*vote));
 
-	(void)snprintf(serial, sizeof(serial), "%" PRIu64, preparation->serial);
-	error = device_helper_ask_one(words, vote, sizeof(*vote));
 	if (error)
 		vote->agrees = vote_refuse(vote, "clogd's helper process has failed: %s",
 					   strerror(-error));
@@ -133,19 +126,20 @@ static void note_latest(struct runtime *runtime, const char *uuid, uint64_t seri
 static void adopt_table(struct preparation *preparation)
 {
 	struct uuidmap *redefinitions = &preparation->runtime->redefinitions;
-	const struct latest *latest = uuidmap_find(redefinitions, preparation->uuid);
+	const struct latest *latest = uuidmap_find(redefinitions, preparation->request.uuid);
 	struct vote *vote = &preparation->vote;
 	int error = 0;
 
-	if (latest && latest->serial == preparation->serial) {
-		free(uuidmap_remove(redefinitions, preparation->uuid));
+	if (latest && latest->serial == preparation->request.serial) {
+		free(uuidmap_remove(redefinitions, preparation->request.uuid));
 		if (vote->agrees)
-			error = next_table_adopt(preparation->uuid, preparation->serial);
+			error = next_table_adopt(preparation->request.uuid,
+						 preparation->request.serial);
 	}
 	if (error)
 		vote->agrees = vote_refuse(vote, "the new table cannot be saved in %s: %s",
 					   PROCESS_RUN_DIR, strerror(-error));
-	next_table_discard(preparation->uuid, preparation->serial);
+	next_table_discard(preparation->request.uuid, preparation->request.serial);
 }
 
 static void done(struct work *work)
@@ -153,12 +147,13 @@ static void done(struct work *work)
 	struct preparation *preparation = (struct preparation *)work;
 	struct runtime *runtime = preparation->runtime;
 
-	if (preparation->kind == PROPOSAL_REDEFINE)
+	if (preparation->proposal.kind == PROPOSAL_REDEFINE)
 		adopt_table(preparation);
 	else /* A task may have created or removed a mirror. */
 		devices_changed(runtime->devices);
-	engine_prepared(runtime->engine, runtime_now_ms(runtime), preparation->uuid,
-			preparation->serial, &preparation->vote);
+	engine_prepared(runtime->engine, runtime_now_ms(runtime), preparation->request.uuid,
+			preparation->request.serial, &preparation->vote);
+	disk_set_free(&preparation->request.record.disks);
 	free(preparation);
 }
 
@@ -172,10 +167,14 @@ void proposals_prepare(void *context, const char *uuid, uint64_t serial,
 	preparation = memory_new(1, sizeof(*preparation));
 	preparation->work = (struct work){.run = run, .done = done};
 	preparation->runtime = context;
-	preparation->serial = serial;
-	preparation->kind = proposal->kind;
-	ulog_uuid_copy(preparation->uuid, uuid);
-	proposal_line_write(proposal, preparation->line);
+	preparation->proposal = *proposal;
+	preparation->request = (struct helper_request){
+		.action = HELPER_VOTE,
+		.serial = serial,
+		.proposal = &preparation->proposal,
+		.record = own_records_copy(&preparation->runtime->records, uuid),
+	};
+	ulog_uuid_copy(preparation->request.uuid, uuid);
 	if (proposal->kind == PROPOSAL_REDEFINE)
 		note_latest(context, uuid, serial);
 	workers_submit(preparation->runtime->workers, &preparation->lane, &preparation->work);

@@ -22,29 +22,32 @@ struct checked {
 	uint32_t table_id; /* the last one for which a helper was started */
 };
 
-/* Each round pauses, and then asks the helper unless a proposal is open. */
+/* Each round asks the helper unless a proposal is open, and then pauses unless it was the last. */
 struct repair {
 	struct work work; /* first */
 	struct lane lane;
 	struct runtime *runtime;
 	struct checked mirror;
-	uint64_t warn_ms; /* 0: it has warned */
+	struct helper_request request; /* owns its record while the helper is asked */
+	uint64_t warn_ms;              /* 0: it has warned */
 	unsigned int pause_ms;
 	int error;
 	struct helper_auto_repair due;
 	struct proposal_status status;
 };
 
-static void run(struct work *work)
+static void run_helper(struct work *work)
 {
 	struct repair *repair = (struct repair *)work;
-	const char *words[] = {HELPER_AUTO_REPAIR, repair->mirror.uuid, NULL};
 
-	clock_pause_ms(repair->pause_ms);
-	if (repair->status.state == PROPOSAL_VOTING)
-		return;
 	repair->due = (struct helper_auto_repair){0};
-	repair->error = device_helper_ask_one(words, &repair->due, sizeof(repair->due));
+	repair->error = device_helper_ask_one(&repair->request, &repair->due, sizeof(repair->due));
+	disk_set_free(&repair->request.record.disks);
+}
+
+static void run_pause(struct work *work)
+{
+	clock_pause_ms(((struct repair *)work)->pause_ms);
 }
 
 static void propose(struct repair *repair)
@@ -98,7 +101,9 @@ static bool follow(struct repair *repair)
 	return repair->error || due->is_due;
 }
 
-static void done(struct work *work)
+static void begin_round(struct work *work);
+
+static void end_round(struct work *work)
 {
 	struct repair *repair = (struct repair *)work;
 	const struct proposal_status *status = &repair->status;
@@ -118,7 +123,21 @@ static void done(struct work *work)
 	}
 	repair->pause_ms =
 		is_voting || (status->is_transient && repair->warn_ms) ? SOON_MS : LATER_MS;
-	workers_submit(repair->runtime->workers, &repair->lane, &repair->work);
+	*work = (struct work){.run = run_pause, .done = begin_round};
+	workers_submit(repair->runtime->workers, &repair->lane, work);
+}
+
+static void begin_round(struct work *work)
+{
+	struct repair *repair = (struct repair *)work;
+
+	if (repair->status.state == PROPOSAL_VOTING) {
+		end_round(work);
+		return;
+	}
+	repair->request.record = own_records_copy(&repair->runtime->records, repair->mirror.uuid);
+	*work = (struct work){.run = run_helper, .done = end_round};
+	workers_submit(repair->runtime->workers, &repair->lane, work);
 }
 
 /* A leg is being replaced only if there are more than two. */
@@ -144,14 +163,15 @@ void repairs_follow(struct runtime *runtime, const char *uuid, const struct legs
 	if (!may_replace_leg(sight))
 		return;
 	repair = memory_new(1, sizeof(*repair));
-	*repair = (struct repair){.work = {.run = run, .done = done},
-				  .runtime = runtime,
+	*repair = (struct repair){.runtime = runtime,
+				  .request = {.action = HELPER_AUTO_REPAIR},
 				  .mirror = {.table_id = sight->table_id},
 				  .warn_ms = clock_now_ms() + QUIET_MS};
 	ulog_uuid_copy(repair->mirror.uuid, uuid);
+	ulog_uuid_copy(repair->request.uuid, uuid);
 	checked = memory_copy(&repair->mirror, sizeof(*checked));
 	uuidmap_add(&runtime->repairs, checked->uuid, checked);
-	workers_submit(runtime->workers, &repair->lane, &repair->work);
+	begin_round(&repair->work);
 }
 
 void repairs_forget(struct runtime *runtime, const char *uuid)

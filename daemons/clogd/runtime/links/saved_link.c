@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The helper and clogctl need the legs and disks at once, so these are also published in /run/clogd. */
+/* clogctl needs the legs and disks at once, so these are also published in /run/clogd. */
 #include "daemons/clogd/runtime/links/saved_link.h"
 
 #include <string.h>
@@ -24,18 +24,6 @@ static void publish_disk_set(const struct saved *saved)
 			    saved->uuid, PROCESS_RUN_DIR, strerror(-error));
 }
 
-/* False: it is damaged. */
-static bool read_shape(const struct saved *saved, struct mirror_shape *shape)
-{
-	struct disk_set set;
-	uint32_t node;
-	bool is_intact = disk_set_load(saved->bytes, saved->size, &set, &node);
-
-	*shape = set.shape;
-	disk_set_free(&set);
-	return is_intact;
-}
-
 /* --- saving --- */
 
 void saved_link_save_outages(struct runtime *runtime, const char *uuid)
@@ -47,35 +35,44 @@ void saved_link_save_outages(struct runtime *runtime, const char *uuid)
 	bytes_free(&buffer);
 }
 
-/* Under another device-set number, a place may be another disk's. */
-static void forget_former_outages(struct runtime *runtime, const char *uuid, uint32_t devices_id)
+static void follow_legs(struct runtime *runtime, const struct saved *saved)
 {
-	struct disk_set former;
-	uint32_t node;
+	const struct legs_entry former = own_records_find(&runtime->records, saved->uuid)->entry;
 
-	if (disk_set_file_load(uuid, &former, &node) && former.shape.devices_id != devices_id) {
-		for (size_t place = 0; place < DISK_PLACES; place++)
-			outages_drop(&runtime->outages, uuid, place);
-		saved_link_save_outages(runtime, uuid);
-	}
-	disk_set_free(&former);
+	(void)own_records_take(&runtime->records, saved);
+	disk_names_report_change(uuidmap_find(&runtime->leg_devices, saved->uuid), &former,
+				 &own_records_find(&runtime->records, saved->uuid)->entry);
+	labels_publish_entry(saved->uuid, saved->bytes, saved->size);
+}
+
+static uint32_t devices_id_of(const struct runtime *runtime, const char *uuid)
+{
+	return own_records_find(&runtime->records, uuid)->disks.shape.devices_id;
+}
+
+static void follow_disks(struct runtime *runtime, const struct saved *saved)
+{
+	uint32_t former_id = devices_id_of(runtime, saved->uuid);
+
+	(void)own_records_take(&runtime->records, saved);
+	publish_disk_set(saved);
+	/* Under another device-set number, a place may be another disk's. */
+	if (!former_id || former_id == devices_id_of(runtime, saved->uuid))
+		return;
+	for (size_t place = 0; place < DISK_PLACES; place++)
+		outages_drop(&runtime->outages, saved->uuid, place);
+	saved_link_save_outages(runtime, saved->uuid);
 }
 
 void saved_link_save(void *context, const struct saved *saved)
 {
 	struct runtime *runtime = context;
 	const char *uuid = saved->uuid;
-	struct mirror_shape shape;
 
-	if (saved->kind == SAVED_LEGS) {
-		disk_names_report_change(uuidmap_find(&runtime->leg_devices, uuid), saved->bytes,
-					 saved->size);
-		labels_publish_entry(uuid, saved->bytes, saved->size);
-	} else if (saved->kind == SAVED_DISK_SET) {
-		(void)read_shape(saved, &shape);
-		forget_former_outages(runtime, uuid, shape.devices_id);
-		publish_disk_set(saved);
-	}
+	if (saved->kind == SAVED_LEGS)
+		follow_legs(runtime, saved);
+	else if (saved->kind == SAVED_DISK_SET)
+		follow_disks(runtime, saved);
 	if (saved_files[saved->kind].place == SAVED_IN_LEGS)
 		leg_saves_add(runtime->leg_saves, saved->kind, uuid ? uuid : LEGS_FILE_NODE,
 			      saved->bytes, saved->size);
@@ -89,12 +86,10 @@ void saved_link_save(void *context, const struct saved *saved)
 static bool take(void *context, const struct saved *saved)
 {
 	struct runtime *runtime = context;
-	struct mirror_shape shape;
-	struct legs_entry entry;
 
-	if (saved->kind == SAVED_LEGS && legs_entry_load(saved->bytes, saved->size, &entry))
+	if (saved->kind == SAVED_LEGS && own_records_take(&runtime->records, saved))
 		labels_publish_entry(saved->uuid, saved->bytes, saved->size);
-	else if (saved->kind == SAVED_DISK_SET && read_shape(saved, &shape))
+	else if (saved->kind == SAVED_DISK_SET && own_records_take(&runtime->records, saved))
 		publish_disk_set(saved);
 	else if (saved->kind == SAVED_LABEL)
 		labels_recall_record(saved);
@@ -122,11 +117,9 @@ static bool take_disks_of_table(void *context, const struct saved *table)
 	struct runtime *runtime = context;
 	struct bytes_buffer buffer = {0};
 	struct label_record record;
-	struct disk_set set;
-	uint32_t node;
+	struct disk_set set = {0};
 
-	if (!disk_set_file_load(table->uuid, &set, &node) &&
-	    label_file_load(table->uuid, &record)) {
+	if (!devices_id_of(runtime, table->uuid) && label_file_load(table->uuid, &record)) {
 		label_record_get_set(&record, &set);
 		disk_set_save(&set, group_node(runtime->group), &buffer);
 		take_bytes(runtime, (struct saved){SAVED_DISK_SET, .uuid = table->uuid}, &buffer);

@@ -55,6 +55,7 @@ struct runtime {
 	struct blockio *blockio;
 	struct devices *devices;
 	struct leg_saves *leg_saves; /* owned */
+	struct own_records records;
 	struct leg_tasks legs;
 	struct leg_flush leg_flush;
 	struct limits_link limits;
