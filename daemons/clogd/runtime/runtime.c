@@ -375,6 +375,7 @@ static void close_all(struct runtime *runtime)
 	hang_watch_free(runtime->hang_watch);
 	limits_link_free(&runtime->limits);
 	leg_saves_free(runtime->leg_saves);
+	run_files_free(&runtime->run_files);
 	own_records_free(&runtime->records);
 	if (runtime->timer > 0)
 		close(runtime->timer);

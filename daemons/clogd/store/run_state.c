@@ -78,24 +78,36 @@ static int write_saved(const char *path, const struct saved *saved)
 	return error;
 }
 
-bool run_state_store(struct saved saved)
+int run_state_write(const struct saved *saved)
 {
 	char path[PATH_MAX];
-	int error;
 
-	if (saved.uuid)
-		find_mirrors_path(saved.kind, saved.uuid, path);
-	else if (!find_path(saved.kind, path))
-		return false;
-	if (saved_is_empty(&saved)) {
-		(void)unlink(path);
-		return true;
-	}
-	error = write_saved(path, &saved);
+	if (saved->uuid)
+		find_mirrors_path(saved->kind, saved->uuid, path);
+	else if (!find_path(saved->kind, path))
+		return -ENAMETOOLONG;
+	if (!saved_is_empty(saved))
+		return write_saved(path, saved);
+	(void)unlink(path);
+	return 0;
+}
+
+void run_state_report(const struct saved *saved, int error)
+{
+	char path[PATH_MAX];
+
+	(void)find_path(saved->kind, path);
+	log_warning("%s%scannot save its state for the next clogd in %s: %s",
+		    saved->uuid ? saved->uuid : "", saved->uuid ? ": " : "", path,
+		    strerror(-error));
+}
+
+bool run_state_store(struct saved saved)
+{
+	int error = run_state_write(&saved);
+
 	if (error)
-		log_warning("%s%scannot save its state for the next clogd in %s: %s",
-			    saved.uuid ? saved.uuid : "", saved.uuid ? ": " : "", path,
-			    strerror(-error));
+		run_state_report(&saved, error);
 	return !error;
 }
 

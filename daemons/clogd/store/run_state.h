@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The kinds of saved state that are small files with one number a line (saved_files.h). A failure to save is only logged: the
- * next daemon then knows less.
- */
+/* The kinds of saved state that are small files with one number a line (saved_files.h). Without them, the next daemon knows less. */
 #ifndef CLOGD_DAEMONS_RUN_STATE_H
 #define CLOGD_DAEMONS_RUN_STATE_H
 
 #include "cluster/state/saved.h"
 
-/* False: it was not stored. */
+/* 0 or a negative errno. */
+int run_state_write(const struct saved *saved);
+/* Logs that error. */
+void run_state_report(const struct saved *saved, int error);
+/* Both. False: it was not stored. */
 bool run_state_store(struct saved saved);
 /* All of that kind; what cannot be read is left out. */
 void run_state_load(enum saved_kind kind, void *context, saved_function *take);

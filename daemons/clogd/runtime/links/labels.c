@@ -11,7 +11,6 @@
 #include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"
-#include "daemons/shared/paths.h"
 #include "daemons/shared/start/labelled_list.h"
 
 /* What has been published since the node booted is at least as new. */
@@ -39,18 +38,6 @@ static void recall_published(void *runtime, const struct label_record *record)
 void labels_recall_published(struct runtime *runtime)
 {
 	label_file_list(runtime, recall_published);
-}
-
-void labels_publish_entry(const char *uuid, const void *bytes, size_t size)
-{
-	int error = label_file_publish_entry(uuid, bytes, size);
-	struct label_record record;
-
-	if (error && label_file_load(uuid, &record))
-		log_error(
-			"%s: cannot write to %s which legs are in use, so its labels and its legs "
-			"cannot be changed: %s",
-			uuid, PROCESS_RUN_DIR, strerror(-error));
 }
 
 static void learn(struct runtime *runtime, const struct label_record *record, bool is_proof)

@@ -13,8 +13,6 @@ struct saved;
 void labels_recall_record(const struct saved *saved);
 /* After that: messages call the mirrors by their names, and the engine knows their options. */
 void labels_recall_published(struct runtime *runtime);
-/* What the port keep_legs gets. */
-void labels_publish_entry(const char *uuid, const void *bytes, size_t size);
 /* The helper has found newer labels than the record, which an earlier daemon could not save. */
 void labels_catch_up(struct runtime *runtime, const char *uuid);
 /* After each helper that may have written labels: all nodes save their generations, which reveal a later rollback. */

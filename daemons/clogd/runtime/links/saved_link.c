@@ -2,27 +2,13 @@
 /* clogctl needs the legs and disks at once, so these are also published in /run/clogd. */
 #include "daemons/clogd/runtime/links/saved_link.h"
 
-#include <string.h>
-
 #include "daemons/clogd/control/verified.h"
-#include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/links/disk_names.h"
 #include "daemons/clogd/runtime/links/labels.h"
 #include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/clogd/store/run_state.h"
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"
-#include "daemons/shared/paths.h"
-
-static void publish_disk_set(const struct saved *saved)
-{
-	int error = disk_set_file_publish(saved->uuid, saved->bytes, saved->size);
-
-	if (error)
-		log_warning("%s: cannot write the identities of its disks to %s, so disks that get "
-			    "other names are not found: %s",
-			    saved->uuid, PROCESS_RUN_DIR, strerror(-error));
-}
 
 /* --- saving --- */
 
@@ -42,7 +28,7 @@ static void follow_legs(struct runtime *runtime, const struct saved *saved)
 	(void)own_records_take(&runtime->records, saved);
 	disk_names_report_change(uuidmap_find(&runtime->leg_devices, saved->uuid), &former,
 				 &own_records_find(&runtime->records, saved->uuid)->entry);
-	labels_publish_entry(saved->uuid, saved->bytes, saved->size);
+	run_files_store(&runtime->run_files, saved);
 }
 
 static uint32_t devices_id_of(const struct runtime *runtime, const char *uuid)
@@ -55,7 +41,7 @@ static void follow_disks(struct runtime *runtime, const struct saved *saved)
 	uint32_t former_id = devices_id_of(runtime, saved->uuid);
 
 	(void)own_records_take(&runtime->records, saved);
-	publish_disk_set(saved);
+	run_files_store(&runtime->run_files, saved);
 	/* Under another device-set number, a place may be another disk's. */
 	if (!former_id || former_id == devices_id_of(runtime, saved->uuid))
 		return;
@@ -77,7 +63,7 @@ void saved_link_save(void *context, const struct saved *saved)
 		leg_saves_add(runtime->leg_saves, saved->kind, uuid ? uuid : LEGS_FILE_NODE,
 			      saved->bytes, saved->size);
 	else
-		(void)run_state_store(*saved);
+		run_files_store(&runtime->run_files, saved);
 }
 
 /* --- recalling --- */
@@ -87,10 +73,9 @@ static bool take(void *context, const struct saved *saved)
 {
 	struct runtime *runtime = context;
 
-	if (saved->kind == SAVED_LEGS && own_records_take(&runtime->records, saved))
-		labels_publish_entry(saved->uuid, saved->bytes, saved->size);
-	else if (saved->kind == SAVED_DISK_SET && own_records_take(&runtime->records, saved))
-		publish_disk_set(saved);
+	if ((saved->kind == SAVED_LEGS || saved->kind == SAVED_DISK_SET) &&
+	    own_records_take(&runtime->records, saved))
+		run_files_store(&runtime->run_files, saved);
 	else if (saved->kind == SAVED_LABEL)
 		labels_recall_record(saved);
 	else if (saved->kind == SAVED_SEEN_DISKS)

@@ -59,13 +59,20 @@ void runtime_end_loop(struct runtime *runtime, int exit_status)
 	qb_loop_stop(runtime->loop);
 }
 
+/* What any input to the engine may have given work to. */
+static void follow_parts(struct runtime *runtime)
+{
+	blockio_start(runtime->blockio);
+	set_timer(runtime, removals_follow(&runtime->removals, runtime->told_ms));
+	set_timer(runtime, run_files_follow(&runtime->run_files, runtime->told_ms));
+}
+
 void runtime_after_input(struct runtime *runtime)
 {
 	if (runtime->stopping && engine_quiesce(runtime->engine, runtime_now_ms(runtime)) &&
 	    !leg_saves_are_pending(runtime->leg_saves))
 		runtime_end_loop(runtime, EXIT_SUCCESS);
-	blockio_start(runtime->blockio);
-	set_timer(runtime, removals_follow(&runtime->removals, runtime->told_ms));
+	follow_parts(runtime);
 	set_timer(runtime, leg_saves_follow(runtime->leg_saves, runtime->told_ms));
 	set_timer(runtime, engine_deadline_ms(runtime->engine));
 }
@@ -73,8 +80,7 @@ void runtime_after_input(struct runtime *runtime)
 /* In the kernel's thread: whether that was all the loop finds out, by its timer. */
 static void after_request(struct runtime *runtime)
 {
-	blockio_start(runtime->blockio);
-	set_timer(runtime, removals_follow(&runtime->removals, runtime->told_ms));
+	follow_parts(runtime);
 	set_timer(runtime, runtime->stopping ? 0 : engine_deadline_ms(runtime->engine));
 }
 

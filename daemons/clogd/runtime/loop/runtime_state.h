@@ -22,6 +22,7 @@
 #include "daemons/clogd/runtime/loop/removals.h"
 #include "daemons/clogd/runtime/loop/standby.h"
 #include "daemons/clogd/settings/options.h"
+#include "daemons/clogd/store/run_files.h"
 #include "daemons/shared/clock.h"
 
 #define VERBS_WAITING_MAX 32 /* the control socket has no more clients */
@@ -56,6 +57,7 @@ struct runtime {
 	struct devices *devices;
 	struct leg_saves *leg_saves; /* owned */
 	struct own_records records;
+	struct run_files run_files;
 	struct leg_tasks legs;
 	struct leg_flush leg_flush;
 	struct limits_link limits;
