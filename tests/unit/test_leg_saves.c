@@ -106,21 +106,19 @@ static void the_last_one_stays(void **state)
 }
 
 struct change {
-	struct work work; /* first */
-	struct lane lane;
-	char found; /* what was saved when it ran */
+	struct leg_saves *saves;
+	char found; /* what was saved when it could begin */
 	int save_error;
 	bool done;
 };
 
-static void run_change(struct work *work)
+static void begin_change(void *context)
 {
-	((struct change *)work)->found = saved();
-}
+	struct change *change = context;
 
-static void change_done(struct work *work)
-{
-	((struct change *)work)->done = true;
+	change->found = saved();
+	change->save_error = leg_saves_error(change->saves, UUID);
+	change->done = true;
 }
 
 static void a_change_comes_after_what_is_to_be_saved(void **state)
@@ -128,13 +126,12 @@ static void a_change_comes_after_what_is_to_be_saved(void **state)
 	struct place *place = *state;
 
 	for (int pending = 0; pending < 2; pending++) {
-		struct change change = {.work = {.run = run_change, .done = change_done}};
+		struct change change = {.saves = place->saves};
 
 		if (pending)
 			for (const char *at = "abcdefgh"; *at; at++)
 				leg_saves_add(place->saves, SAVED_LEGS, UUID, at, 1);
-		leg_saves_submit_after(place->saves, UUID, &change.save_error, &change.lane,
-				       &change.work);
+		leg_saves_await(place->saves, begin_change, &change);
 		while (!change.done)
 			dispatch(place);
 		assert_int_equal(change.found, pending ? 'h' : '-');
@@ -156,12 +153,12 @@ static void set_full(bool is_full)
 static void a_failed_save_is_told_to_the_change_and_repeated(void **state)
 {
 	struct place *place = *state;
-	struct change change = {.work = {.run = run_change, .done = change_done}};
+	struct change change = {.saves = place->saves};
 
 	set_full(true);
 	leg_saves_add(place->saves, SAVED_LEGS, UUID, "a", 1);
 	leg_saves_add(place->saves, SAVED_LEGS, UUID, "b", 1);
-	leg_saves_submit_after(place->saves, UUID, &change.save_error, &change.lane, &change.work);
+	leg_saves_await(place->saves, begin_change, &change);
 	while (!change.done)
 		dispatch(place);
 	set_full(false);

@@ -2,21 +2,33 @@
 #include "daemons/clogd/devices/leg_tasks.h"
 
 #include <errno.h>
+#include <stddef.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/process/log.h"
+#include "daemons/shared/clock.h"
+
+/* A request spends most of its time waiting for the kernel, the disks or other nodes. */
+#define HELPERS_PER_PROCESSOR 4
 
 struct task {
 	struct work work; /* first */
 	struct lane lane;
-	const struct leg_tasks *tasks;
+	struct batch_job job;
+	struct leg_tasks *tasks;
 	struct helper_request request; /* owns its record */
 	int save_error;
 	int result;
 	struct helper_legs answer;
 };
+
+void leg_tasks_init(struct leg_tasks *tasks)
+{
+	batch_init(&tasks->batch, HELPERS_PER_PROCESSOR * (size_t)sysconf(_SC_NPROCESSORS_ONLN));
+}
 
 static void run(struct work *work)
 {
@@ -38,10 +50,12 @@ static void run(struct work *work)
 static void done(struct work *work)
 {
 	struct task *task = (struct task *)work;
-	const struct leg_tasks *tasks = task->tasks;
+	struct leg_tasks *tasks = task->tasks;
 	enum helper_action action = task->request.action;
 	const char *uuid = task->request.uuid;
 
+	if (action != HELPER_IDENTIFY)
+		batch_end(&tasks->batch, &task->job);
 	if (action == HELPER_LOOK && (leg_saves_error(tasks->saves, uuid) || !legs_file_works()))
 		task->answer.sight.failing |= LEGS_CANNOT_KEEP;
 	if (task->answer.disks.list.shape.devices_id)
@@ -58,7 +72,32 @@ static void done(struct work *work)
 	free(task);
 }
 
-void leg_tasks_start(const struct leg_tasks *tasks, enum helper_action action, const char *uuid,
+static void submit(struct task *task)
+{
+	task->request.record = own_records_copy(task->tasks->records, task->request.uuid);
+	workers_submit(task->tasks->workers, &task->lane, &task->work);
+}
+
+/* A resume ends the pause of a mirror's writes, and other nodes wait for a change. Most looks hold up nobody. */
+static void add_to_batch(struct task *task)
+{
+	enum helper_action action = task->request.action;
+
+	batch_add(&task->tasks->batch, &task->job,
+		  action == HELPER_USE      ? 0
+		  : action == HELPER_CHANGE ? 1
+					    : 2);
+}
+
+static void add_after_saves(void *context)
+{
+	struct task *task = context;
+
+	task->save_error = leg_saves_error(task->tasks->saves, task->request.uuid);
+	add_to_batch(task);
+}
+
+void leg_tasks_start(struct leg_tasks *tasks, enum helper_action action, const char *uuid,
 		     uint32_t configured_id, const struct legs_layout *layout,
 		     struct legs_orders orders)
 {
@@ -73,14 +112,24 @@ void leg_tasks_start(const struct leg_tasks *tasks, enum helper_action action, c
 	if (layout)
 		request->legs.layout = *layout;
 	request->legs.orders = orders;
-	request->record = own_records_copy(tasks->records, uuid);
 	leg_saves_retry(tasks->saves);
+	if (action == HELPER_IDENTIFY) /* a resume that is in the batch may be waiting for it */
+		submit(task);
 	/* A change waits until its record is saved, or a stale leg could count as complete after a power failure. */
-	if (action != HELPER_CHANGE && action != HELPER_USE)
-		workers_submit(tasks->workers, &task->lane, &task->work);
+	else if (action == HELPER_CHANGE || action == HELPER_USE)
+		leg_saves_await(tasks->saves, add_after_saves, task);
 	else
-		leg_saves_submit_after(tasks->saves, request->uuid, &task->save_error, &task->lane,
-				       &task->work);
+		add_to_batch(task);
+}
+
+uint64_t leg_tasks_follow(struct leg_tasks *tasks)
+{
+	struct batch_job *job;
+
+	/* Most inputs are requests of the kernel, for which even a look at the clock costs too much. */
+	while (batch_has_queued(&tasks->batch) && (job = batch_next(&tasks->batch, clock_now_ms())))
+		submit((struct task *)(void *)((char *)job - offsetof(struct task, job)));
+	return batch_deadline_ms(&tasks->batch);
 }
 
 /* --- repairs --- */

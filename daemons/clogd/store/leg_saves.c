@@ -45,14 +45,12 @@ struct save {
 	char bytes[];
 };
 
-/* Queued behind the pending saves; submits the waiting work when they have ended. */
+/* Queued behind the pending saves. */
 struct turnstile {
 	struct work work; /* first */
 	struct leg_saves *saves;
-	const char *uuid;
-	int *error;
-	struct lane *lane;
-	struct work *behind;
+	void (*proceed)(void *context);
+	void *context;
 };
 
 struct leg_saves *leg_saves_new(struct workers *workers, const char *unsaved_directory)
@@ -370,29 +368,21 @@ static void pass(struct work *work)
 	struct turnstile *turnstile = (struct turnstile *)work;
 
 	turnstile->saves->pending--;
-	*turnstile->error = leg_saves_error(turnstile->saves, turnstile->uuid);
-	workers_submit(turnstile->saves->workers, turnstile->lane, turnstile->behind);
+	turnstile->proceed(turnstile->context);
 	free(turnstile);
 }
 
-void leg_saves_submit_after(struct leg_saves *saves, const char *uuid, int *error,
-			    struct lane *lane, struct work *work)
+void leg_saves_await(struct leg_saves *saves, void (*proceed)(void *context), void *context)
 {
 	struct turnstile *turnstile;
 
 	if (saves->pending == 0) {
-		*error = leg_saves_error(saves, uuid);
-		workers_submit(saves->workers, lane, work);
+		proceed(context);
 		return;
 	}
 	turnstile = memory_new(1, sizeof(*turnstile));
-	turnstile->work.run = run_nothing;
-	turnstile->work.done = pass;
-	turnstile->saves = saves;
-	turnstile->uuid = uuid;
-	turnstile->error = error;
-	turnstile->lane = lane;
-	turnstile->behind = work;
+	*turnstile =
+		(struct turnstile){{.run = run_nothing, .done = pass}, saves, proceed, context};
 	submit(saves, &turnstile->work);
 }
 

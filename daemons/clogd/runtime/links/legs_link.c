@@ -215,6 +215,7 @@ void legs_link_init(struct runtime *runtime)
 		.advanced = advanced,
 		.repaired = repaired,
 	};
+	leg_tasks_init(&runtime->legs);
 	runtime->error_watch = error_watch_new(&(struct error_watch_settings){
 		.workers = runtime->workers,
 		.control = runtime->dm_events,

@@ -64,6 +64,7 @@ static void follow_parts(struct runtime *runtime)
 {
 	blockio_start(runtime->blockio);
 	set_timer(runtime, removals_follow(&runtime->removals, runtime->told_ms));
+	set_timer(runtime, leg_tasks_follow(&runtime->legs));
 	set_timer(runtime, run_files_follow(&runtime->run_files, runtime->told_ms));
 }
 
