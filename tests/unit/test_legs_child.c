@@ -16,6 +16,7 @@
 #include "daemons/shared/dm/device_dm.h"
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/dm/legs_plan.h"
+#include "daemons/shared/dm/split_names.h"
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/files/next_table.h"
@@ -254,11 +255,10 @@ void next_table_move_disks(const char *uuid, const struct next_table *next)
 	(void)next;
 }
 
-bool legs_child_attach_members(const char *uuid, const struct disk_set *set, const char *name,
+bool legs_child_attach_members(const char *uuid, const struct disk_set *set,
 			       const struct disk_list *disks)
 {
 	(void)uuid;
-	(void)name;
 	(void)set;
 	(void)disks;
 	return false;
@@ -284,6 +284,11 @@ int dm_table_remove(const char *name)
 
 void device_child_protect(void)
 {
+}
+
+int split_names_find(const char *mirror, struct legs_names *names, bool *is_split)
+{
+	return legs_names_of(mirror, names, is_split);
 }
 
 /* By its live table, as always. */

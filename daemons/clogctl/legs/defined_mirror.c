@@ -7,6 +7,7 @@
 #include "common/printable.h"
 #include "daemons/shared/disks/leg_disk.h"
 #include "daemons/shared/disks/new_disk.h"
+#include "daemons/shared/dm/split_names.h"
 #include "daemons/shared/labels/label_member.h"
 
 int defined_mirror_ask(const struct command *command, const char *word, uint64_t limit_ms,
@@ -119,7 +120,7 @@ int defined_mirror_read(struct defined_mirror *mirror)
 	device_dm_init();
 	error = find_device(mirror->log->uuid, &device);
 	if (!error)
-		error = legs_names_of(device.name, &mirror->names, &is_split);
+		error = split_names_find(device.name, &mirror->names, &is_split);
 	if (!error)
 		error = dm_table_read(device.name, false, &live);
 	if (!error)

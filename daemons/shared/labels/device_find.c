@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/shared/files/label_file.h"
+#include "daemons/shared/labels/label_member.h"
 
 /* The name that is part of the UUID of a mirror that "clogctl create" has made; else NULL. */
 static const char *name_in(const char *uuid)
@@ -19,8 +20,16 @@ static const char *name_in(const char *uuid)
 int device_dm_scan_log(const char *uuid, struct device_list *list)
 {
 	const char *names[] = {name_in(uuid), NULL};
+	int error;
 
-	return names[0] ? device_dm_scan_named(names, list) : device_dm_scan(list);
+	if (!names[0])
+		return device_dm_scan(list);
+	error = device_dm_scan_named(names, list);
+	if (error || device_list_find(list, uuid) || !label_member_count(names[0]))
+		return error;
+	/* Its disks have their devices, so it may have been renamed. */
+	device_list_free(list);
+	return device_dm_scan(list);
 }
 
 int device_dm_find(const char *uuid, struct device_entry *entry)

@@ -13,6 +13,7 @@
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/dm/dm.h"
 #include "daemons/shared/dm/split_mirror.h"
+#include "daemons/shared/dm/split_names.h"
 #include "daemons/shared/files/table_cache.h"
 #include "daemons/shared/labels/label_member.h"
 
@@ -59,29 +60,39 @@ static int read_line(const char *name, struct dm_table *table, struct mirror_lin
 int labelled_device_read(const char *name, struct dm_table *table, struct mirror_line *line)
 {
 	struct legs_names names;
-	bool is_split;
 	int error = read_line(name, table, line);
 
 	if (error != -EINVAL || strcmp(table->type, "delay") != 0 ||
-	    legs_names_of(name, &names, &is_split))
+	    split_names_recall(name, &names))
 		return error;
 	/* clogd may just have put the mirror target back on top. */
 	return read_line(names.write, table, line) ? read_line(name, table, line) : 0;
 }
 
+struct labelled_device_name labelled_device_name(const char *name)
+{
+	struct labelled_device_name present;
+	struct legs_names names;
+
+	(void)snprintf(present.text, sizeof(present.text), "%s",
+		       split_names_recall(name, &names) ? name : names.user);
+	return present;
+}
+
 int labelled_device_find(const struct labelled_mirror *mirror)
 {
+	const struct labelled_device_name name = labelled_device_name(mirror->name);
 	struct mirror_line line;
 	struct dm_table table;
 	struct dm_state state;
-	int error = dm_table_state(mirror->name, &state);
+	int error = dm_table_state(name.text, &state);
 
 	if (error || !state.exists)
 		return error ? error : -ENXIO;
 	/* A command was killed while it created the device. */
 	if (!state.has_live && label_member_count(mirror->name))
 		return labelled_device_remove(mirror->name) ? -EEXIST : -ENXIO;
-	return labelled_device_read(mirror->name, &table, &line) == 0 &&
+	return labelled_device_read(name.text, &table, &line) == 0 &&
 			       strcmp(line.uuid, mirror->uuid) == 0
 		       ? 0
 		       : -EEXIST;
@@ -155,7 +166,7 @@ static int check_closed(const char *name)
 
 bool labelled_device_is_open(const char *name)
 {
-	return repeat_while_busy(check_closed, name, OPEN_MS) != 0;
+	return repeat_while_busy(check_closed, labelled_device_name(name).text, OPEN_MS) != 0;
 }
 
 static int remove_top(const char *name)
@@ -185,22 +196,21 @@ static int remove_stack(const struct legs_names *names)
 }
 
 /* Keeps clogd's helper away from the devices. Returns a descriptor. */
-static int lock_stack(const char *name, struct legs_names *names)
+static int lock_stack(const struct legs_names *names)
 {
-	bool is_split;
-	int error = legs_names_of(name, names, &is_split);
-
-	return error ? error : repeat_while_busy(device_lock_open, name, HELPER_MS);
+	return repeat_while_busy(device_lock_open, names->user, HELPER_MS);
 }
 
 int labelled_device_remove(const char *name)
 {
 	struct legs_names names;
-	int lock = lock_stack(name, &names);
-	int error = lock < 0 ? lock : remove_stack(&names);
+	int error = split_names_recall(name, &names);
+	int lock = error ? error : lock_stack(&names);
 
-	if (lock >= 0)
-		close(lock);
+	if (lock < 0)
+		return lock;
+	error = remove_stack(&names);
+	close(lock);
 	return error;
 }
 
@@ -271,6 +281,7 @@ int labelled_device_create(const char *name, const char *line, size_t readable)
 	struct mirror_line parsed;
 	struct legs_names names;
 	uint32_t cookie = 0;
+	bool is_split;
 	int length = 0;
 	int error;
 	int lock;
@@ -279,9 +290,9 @@ int labelled_device_create(const char *name, const char *line, size_t readable)
 		return -EINVAL;
 	(void)snprintf(table.parameters, sizeof(table.parameters), "%s", line + length);
 	error = mirror_line_parse(table.parameters, &parsed);
-	if (error)
-		return error;
-	lock = lock_stack(name, &names);
+	if (!error)
+		error = legs_names_of(name, &names, &is_split);
+	lock = error ? error : lock_stack(&names);
 	if (lock < 0)
 		return lock;
 	/* Somebody may have removed only the top device. */

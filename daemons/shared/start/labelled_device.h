@@ -3,6 +3,7 @@
 #ifndef CLOGD_DAEMONS_LABELLED_DEVICE_H
 #define CLOGD_DAEMONS_LABELLED_DEVICE_H
 
+#include "daemons/shared/dm/device_dm.h"
 #include "daemons/shared/dm/dm_table.h"
 #include "daemons/shared/start/labelled_list.h"
 #include "daemons/shared/start/table_line.h"
@@ -13,6 +14,12 @@
  */
 int labelled_device_lock(const char *name);
 void labelled_device_unlock(int lock);
+
+struct labelled_device_name {
+	char text[DEVICE_NAME_SIZE];
+};
+/* What the device of the mirror `name` is called now. That is `name`, unless an administrator has renamed it. */
+struct labelled_device_name labelled_device_name(const char *name);
 
 /* The mirror target of the device `name`, or of the one that clogd has put below it. Needs a daemon. -ENXIO: no such device. */
 int labelled_device_read(const char *name, struct dm_table *table, struct mirror_line *line);

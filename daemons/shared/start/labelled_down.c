@@ -81,7 +81,7 @@ static int need_daemon(struct reporter reporter)
 static int stop_mirror(struct reporter reporter, const struct labelled_mirror *mirror,
 		       bool is_dry_run, bool *is_found)
 {
-	int status = exists(mirror->name) ? need_daemon(reporter) : 0;
+	int status = exists(labelled_device_name(mirror->name).text) ? need_daemon(reporter) : 0;
 	int lock;
 	int error;
 

@@ -584,8 +584,11 @@ static enum outcome take_steps(struct attempt *attempt)
 
 static enum outcome confirm_running(struct attempt *attempt)
 {
+	const struct labelled_device_name name = labelled_device_name(attempt->mirror->name);
 	const struct labelled_up *up = attempt->up;
 
+	if (strcmp(name.text, attempt->mirror->name) != 0)
+		attempt_warn(attempt, "its device has been renamed to %s", name.text);
 	if (up->is_dry_run) {
 		printf("%s is up already\n", attempt->mirror->name);
 		return UP_DONE;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* daemons/shared/start/labelled_device.h, on the simulated kernel. */
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "daemons/shared/start/labelled_device.h"
@@ -39,6 +40,15 @@ void labelled_device_unlock(int lock)
 {
 	(void)lock;
 	fiber_unlock(start_lock());
+}
+
+/* Nobody renames a device here. */
+struct labelled_device_name labelled_device_name(const char *name)
+{
+	struct labelled_device_name present;
+
+	(void)snprintf(present.text, sizeof(present.text), "%s", name);
+	return present;
 }
 
 int labelled_device_find(const struct labelled_mirror *mirror)

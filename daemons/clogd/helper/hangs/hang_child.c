@@ -20,6 +20,7 @@
 #include "daemons/shared/disks/probe_limit.h"
 #include "daemons/shared/dm/dm_table.h"
 #include "daemons/shared/dm/split_mirror.h"
+#include "daemons/shared/dm/split_names.h"
 
 /* What is known of a block device. Many mirrors may share it, so nothing is asked twice. */
 struct device {
@@ -240,7 +241,7 @@ static void tell_mirror(struct survey *survey, const struct mirror *mirror)
 		hangs = hangs || answer_of(mirror->disks[i]) == HANG_DISK_HANGS;
 	if (!hangs)
 		return;
-	(void)legs_names_of(mirror->entry->name, &names, &is_split);
+	(void)split_names_find(mirror->entry->name, &names, &is_split);
 	ulog_uuid_copy(hang.mirror.uuid, mirror->entry->uuid);
 	hang.mirror.table_id = mirror->table_id;
 	hang.mirror.reads_one_leg = is_split && split_mirror_reads(&names, NULL).legs < 2;

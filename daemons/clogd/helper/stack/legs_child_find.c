@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "daemons/clogd/helper/stack/legs_child_members.h"
+#include "daemons/shared/dm/split_names.h"
 #include "daemons/shared/files/table_cache.h"
 #include "daemons/shared/labels/label_member.h"
 
@@ -106,7 +107,7 @@ int legs_child_find_names(const char *uuid, struct legs_names *names, bool *is_s
 	struct device_entry found;
 	int error = device_dm_find(uuid, &found);
 
-	return error ? error : legs_names_of(found.name, names, is_split);
+	return error ? error : split_names_find(found.name, names, is_split);
 }
 
 static enum mirror_kind find_kind(const char *uuid, const struct mirror_line *live)
@@ -133,8 +134,7 @@ int legs_child_find(const struct legs_request *request, struct legs_mirror *mirr
 	mirror->kind = find_kind(request->uuid, &mirror->live);
 	error = find_configured(request, mirror);
 	if (!error && mirror->kind >= MIRROR_ADOPTED &&
-	    legs_child_attach_members(request->uuid, &request->record.disks, mirror->names.user,
-				      &mirror->disks.list))
+	    legs_child_attach_members(request->uuid, &request->record.disks, &mirror->disks.list))
 		error = find_configured(request, mirror);
 	return error;
 }

@@ -18,6 +18,7 @@
 #include "daemons/clogd/helper/stack/legs_child_request.h"
 #include "daemons/clogd/helper/stack/observe.h"
 #include "daemons/shared/dm/split_mirror.h"
+#include "daemons/shared/dm/split_names.h"
 #include "daemons/shared/files/table_cache.h"
 
 struct kernel_status {
@@ -233,7 +234,7 @@ static bool had_errors(const char *name)
 	bool is_split;
 
 	return (read_status(name, &status) && status.letters[strspn(status.letters, "A")]) ||
-	       (legs_names_of(name, &names, &is_split) == 0 && is_split &&
+	       (split_names_find(name, &names, &is_split) == 0 && is_split &&
 		split_mirror_reads(&names, NULL).had_errors);
 }
 

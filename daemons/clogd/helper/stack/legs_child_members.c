@@ -19,18 +19,20 @@ static bool attach(const char *uuid, const char *name, const char *id, uint8_t p
 	return label_member_map(name, id, NULL, device) == 0;
 }
 
-bool legs_child_attach_members(const char *uuid, const struct disk_set *set, const char *name,
+bool legs_child_attach_members(const char *uuid, const struct disk_set *set,
 			       const struct disk_list *disks)
 {
 	bool has_attached = false;
+	struct label_record record;
 
-	if (set->shape.devices_id != disks->shape.devices_id)
+	if (!disks->absent || set->shape.devices_id != disks->shape.devices_id ||
+	    !label_file_load(uuid, &record))
 		return false;
 	for (uint8_t place = 0; place < DISK_PLACES; place++) {
 		const char *id = disk_set_id_at(set, place, LABEL_ID_PREFIX);
 
 		if (disks->absent & PLACE_BIT(place) && label_is_id(id))
-			has_attached |= attach(uuid, name, id, place);
+			has_attached |= attach(uuid, record.name, id, place);
 	}
 	return has_attached;
 }

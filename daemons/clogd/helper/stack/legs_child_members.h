@@ -11,7 +11,7 @@
  * Gives each labelled disk of the mirror its device (label_member.h), which this node lacks if it has not voted on the
  * disk. `disks`: those that it has found. Returns whether there is a new one.
  */
-bool legs_child_attach_members(const char *uuid, const struct disk_set *set, const char *name,
+bool legs_child_attach_members(const char *uuid, const struct disk_set *set,
 			       const struct disk_list *disks);
 /* Removes the devices of the disks that have left, unless they are still open. */
 void legs_child_detach_former(const struct next_table *next);

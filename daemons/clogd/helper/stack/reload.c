@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "daemons/shared/dm/device_lock.h"
+#include "daemons/shared/dm/split_names.h"
 #include "daemons/shared/files/table_cache.h"
 
 /* A suspend waits for the I/O in flight, and all new I/O waits meanwhile. So does the removal of a leg that has just failed. */
@@ -48,7 +49,7 @@ int reload_with_locks(const struct device_entry *entry, reload_function *functio
 {
 	struct legs_names names;
 	bool is_split;
-	int error = legs_names_of(entry->name, &names, &is_split);
+	int error = split_names_find(entry->name, &names, &is_split);
 	int top_lock;
 	int write_lock;
 
