@@ -8,8 +8,8 @@
 
 #include "daemons/shared/disks/block_tree.h"
 #include "daemons/shared/disks/disk_id.h"
+#include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/dm_table.h"
-#include "daemons/shared/dm/split_names.h"
 
 enum { TOP, READ, WRITE, OTHER, DEVICES };
 

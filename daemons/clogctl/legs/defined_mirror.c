@@ -7,7 +7,7 @@
 #include "common/printable.h"
 #include "daemons/shared/disks/leg_disk.h"
 #include "daemons/shared/disks/new_disk.h"
-#include "daemons/shared/dm/split_names.h"
+#include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/labels/label_member.h"
 
 int defined_mirror_ask(const struct command *command, const char *word, uint64_t limit_ms,

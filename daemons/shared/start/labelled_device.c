@@ -10,10 +10,10 @@
 
 #include "daemons/shared/clock.h"
 #include "daemons/shared/device_node.h"
+#include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/dm/dm.h"
 #include "daemons/shared/dm/split_mirror.h"
-#include "daemons/shared/dm/split_names.h"
 #include "daemons/shared/files/table_cache.h"
 #include "daemons/shared/labels/label_member.h"
 

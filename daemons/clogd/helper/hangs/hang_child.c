@@ -18,9 +18,9 @@
 #include "daemons/shared/disks/disk_scan.h"
 #include "daemons/shared/disks/leg_disk.h"
 #include "daemons/shared/disks/probe_limit.h"
+#include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/dm_table.h"
 #include "daemons/shared/dm/split_mirror.h"
-#include "daemons/shared/dm/split_names.h"
 
 /* What is known of a block device. Many mirrors may share it, so nothing is asked twice. */
 struct device {

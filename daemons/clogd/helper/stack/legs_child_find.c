@@ -6,7 +6,7 @@
 #include <errno.h>
 
 #include "daemons/clogd/helper/stack/legs_child_members.h"
-#include "daemons/shared/dm/split_names.h"
+#include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/files/table_cache.h"
 #include "daemons/shared/labels/label_member.h"
 

@@ -17,8 +17,8 @@
 #include "daemons/clogd/helper/stack/legs_child_label.h"
 #include "daemons/clogd/helper/stack/legs_child_request.h"
 #include "daemons/clogd/helper/stack/observe.h"
+#include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/split_mirror.h"
-#include "daemons/shared/dm/split_names.h"
 #include "daemons/shared/files/table_cache.h"
 
 struct kernel_status {

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/device_lock.h"
-#include "daemons/shared/dm/split_names.h"
 #include "daemons/shared/files/table_cache.h"
 
 /* A suspend waits for the I/O in flight, and all new I/O waits meanwhile. So does the removal of a leg that has just failed. */

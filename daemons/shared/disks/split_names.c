@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/shared/dm/split_names.h"
+#include "daemons/shared/disks/split_names.h"
 
 #include <stdio.h>
 #include <string.h>
