@@ -4,7 +4,7 @@ import time
 from typing import Sequence
 
 from lablib.cluster import Lab
-from lablib.clustered import SECTORS_PER_MB, Gate, fill_legs, wait_until
+from lablib.clustered import SECTORS_PER_MB, ClusterMirror, Gate, fill_legs, wait_until
 from lablib.effort import Repeat, Rounds
 from lablib.host.patience import nap
 from lablib.host.san import Array, San, wwn
@@ -42,7 +42,7 @@ os.kill(daemon, signal.SIGSTOP)
 END"""
 
 
-def hanging(mirror: ManagedMirror, node: Node) -> dict[int | str, list[int]]:
+def hanging(mirror: ClusterMirror, node: Node) -> dict[int | str, list[int]]:
     """The nodes, by the number of the leg or "log"."""
     return {disk.get("leg", disk["disk"]): disk["nodes"] for disk in mirror.status(node)["hanging"]}
 

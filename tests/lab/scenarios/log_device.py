@@ -13,6 +13,7 @@ from lablib.node import Node
 from lablib.programs.fio import FioResult
 from lablib.programs.stripe import DEPTH
 from lablib.scenario import scenario
+from scenarios.hangs import hanging
 from scenarios.leg_outages import MODULES
 
 TAGS = ("log-device",)
@@ -264,13 +265,19 @@ class LateLogWrite:
     def write_command(self, region: int) -> str:
         return f"dd if=/dev/urandom of={self.mirror.path} bs=4k count=1 seek={region * self.REGION_BYTES // 4096} oflag=direct"
 
-    def hold_next_write(self, cause: str = "true") -> None:
+    def hold_a_mark(self) -> None:
+        """The counter of writes would miss one that begins just as the gate closes, and no other begins behind that."""
+        self.log_gates[self.former.ident - 1].close()
+        self.former.start(self.write_command(3))
+        wait_until(lambda: "log" in hanging(self.mirror, self.former), "a write waits for the log device")
+
+    def hold_next_write(self) -> None:
+        """That must be seconds away."""
         def count() -> int:
             return self.mirror.status(self.former)["counters"]["log_device_writes"]
 
         self.log_gates[self.former.ident - 1].close()
         writes = count()
-        self.former.start(cause)
         wait_until(lambda: count() > writes, "a write waits for the log device")
 
     def assert_hides_no_mark(self) -> None:
@@ -299,7 +306,7 @@ class LateLogWrite:
 def late_write_of_a_former_log_writer_hides_no_mark(lab: Lab) -> None:
     """It lands after its successor's last repetition, and all nodes lose power: the backup has the dirty region."""
     late = LateLogWrite(lab)
-    late.hold_next_write(cause=late.write_command(3))
+    late.hold_a_mark()
     lab.cut_off(late.former)
     wait_until(lambda: late.mirror.status(late.others[0])["log_writer"] != late.former.ident, "another log writer")
     late.assert_hides_no_mark()
