@@ -9,7 +9,8 @@ from lablib.programs.dm import UDEVLESS
 from lablib.scenario import scenario
 from scenarios.labelled import NEEDS, SOME_WRITES, assert_only_disks, begin, mend_leg, start_loads
 
-SHRINK_RUN = "mount -o remount,size=$((($(stat -f -c %b-%f /run)) * $(stat -f -c %S /run))) /run"     # to what it holds
+RUN = "/run/clogd"      # gets a file system of its own, because the lab needs room in /run
+SHRINK_RUN = f"mount -o remount,size=$((($(stat -f -c %b-%f {RUN})) * $(stat -f -c %S {RUN}))) {RUN}"     # to what it holds
 
 
 def create(lab: Lab) -> LabelledMirror:
@@ -30,23 +31,27 @@ def end_well(mirror: LabelledMirror) -> None:
 @scenario(**NEEDS)
 def leg_fails_while_run_is_full(lab: Lab) -> None:
     """Writes go on while /run has no room on any node. Afterwards clogctl finds the legs that are in use."""
+    lab.each(lambda node: node.run(f"mkdir -p {RUN} && mount -t tmpfs -o mode=700 tmpfs {RUN}"))
     mirror = create(lab)
     loads = start_loads(mirror)
     await_more_writes(loads, SOME_WRITES)
     lab.each(lambda node: node.run(SHRINK_RUN))
-    try:
-        lab.each(lambda node: node.run("! head -c 64k /dev/zero >/run/more"))
-        lab.each(lambda node: node.dm_fail("dleg0"))
-        wait_degraded(mirror)
-        await_more_writes(loads, SOME_WRITES)
-    finally:
-        lab.each(lambda node: node.run("mount -o remount,size=50% /run && rm /run/more"))
+    # Whatever clogd removes makes room, so another program takes that at once.
+    fillers = lab.each(lambda node: node.start(f"while :; do head -c 64k /dev/zero >>{RUN}/filler 2>&-; sleep 0.1; done"))
+    lab.each(lambda node: node.dm_fail("dleg0"))
+    wait_degraded(mirror)
+    await_more_writes(loads, SOME_WRITES)
     stop_loads(loads)
-    wait_until(lambda: all(node.run("ls /run/clogd/legs/*.entry", check=False).status == 0 for node in lab.nodes),
+    assert any("No space left on device" in node.clogd_log() for node in lab.nodes)
+    for filler in fillers:
+        filler.kill()
+    lab.each(lambda node: node.run(f"mount -o remount,size=50% {RUN}"))
+    wait_until(lambda: all(node.run(f"ls {RUN}/legs/*.entry", check=False).status == 0 for node in lab.nodes),
                "the record is published")
     must(lab[2], "down", "--local", mirror.name)
     must(lab[2], "up", "--local", mirror.name)
     end_well(mirror)
+    lab.each(lambda node: node.run(f"umount --lazy {RUN}"))
 
 
 @scenario(**NEEDS)
@@ -60,6 +65,7 @@ def leg_fails_after_a_rename(lab: Lab) -> None:
     lab[3].run(f"dmsetup rename {UDEVLESS} data-clogd-read data-reads")
     lab.each(lambda node: node.dm_fail("dleg0"))
     wait_degraded(mirror)
+    lab[1].run("dmsetup mknodes")
     loads[0].path = "/dev/mapper/data-renamed"
     await_more_writes(loads, SOME_WRITES)
     for load in loads:
