@@ -84,7 +84,6 @@ def node_reads_the_leg_that_it_prefers(lab: Lab) -> None:
     assert leg_that_is_read(one) == "dleg0"
     wait_until(lambda: "preferred and read" in must(two, "status", "data").out, "the status tells")
     two.kill_clogd()
-    two.run("rm /run/clogd/legs/*.preferred")
     start_daemon(two, lasting_state, SOON)
     wait_until(lambda: mirror.status(two)["legs"][1].get("preferred") == "read", "it is remembered")
     assert leg_that_is_read(two) == "dleg1"
