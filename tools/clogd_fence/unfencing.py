@@ -32,6 +32,7 @@ def register(device: Device, until: float) -> None:
         with contextlib.suppress(Failure):
             call(device.changed(aptpl="1"), "on", until)
             return
+        kill_descendants()
     call(device, "on", until)
 
 
@@ -62,8 +63,8 @@ def unfence(directory: str, name: str, until: float, force: bool, done: list[Dev
             register(run, max(soon(until), now + (until - now) / (len(runs) - index)))
             done.append(run)
         except Failure as failure:
-            kill_descendants()
             failures.append(str(failure))
+        kill_descendants()
     if failures:
         raise Failure("; ".join(failures))
     return f"{name} is unfenced by {', '.join(device.agent for device in devices)}" if devices else "no agent needs unfencing"
