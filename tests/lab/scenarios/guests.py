@@ -61,6 +61,7 @@ def begin_with_lvmlockd(lab: Lab, settings: str = "") -> LabelledMirror:
     mirror = begin(lab, "--nosync", settings=settings)
     lab.each(lambda node: node.prepare_lvm(f"global {{ use_lvmlockd = 1 }} local {{ host_id = {node.ident} }}\n"))
     lab.each(lambda node: node.start_lvmlockd_with_sanlock(SANLOCK_TIMEOUT_S))
+    lab.each(lambda node: node.name_leases_early("guests"), lab.nodes[1:])
     paste(lab, "A group with lvmlockd")
     return mirror
 

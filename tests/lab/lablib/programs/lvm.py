@@ -52,6 +52,11 @@ class Lvm:
         self.run(START_SANLOCK)
         self.run(START_LVMLOCKD.format(options=f"-g sanlock --sanlock-timeout {io_timeout_s}"))
 
+    def name_leases_early(self, group: str) -> None:
+        """At --lock-start, lvmlockd gives udev one second to name the volume with the leases, which a busy host can exceed.
+        So the link is made beforehand, to the device that device-mapper will make next."""
+        self.run(f"n=0; while [ -e /sys/block/dm-$n ]; do n=$((n + 1)); done; ln -s ../dm-$n /dev/mapper/{group}-lvmlock")
+
     def lvm(self, command: str, timeout: float = 60, check: bool = True) -> Result:
         """LVM commands; they are never asked anything."""
         return self.run(f"{{ {command}; }} </dev/null", timeout, check)
