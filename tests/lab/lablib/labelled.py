@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A mirror that is made with `clogctl create`, and disks for it that can vanish."""
-from typing import Sequence
+from typing import Callable, Sequence
 
 from .cluster import Lab
 from .clustered import SECTORS_PER_MB, ClusterMirror, Stripe, wait_until
@@ -76,6 +76,14 @@ class LabelledMirror(ClusterMirror):
     def status(self, node: Node) -> dict:
         return next(log for log in node.clogctl("status", "--json")["logs"]
                     if log["uuid"] == self.uuid or log["name"] == self.name)
+
+    def wait_fine(self, node: Node, is_so: Callable[[str], bool], what: str) -> None:
+        """Until the status for people is fine and says that. While clogd changes the tables, it is not fine for a moment."""
+        def is_fine_and_so() -> bool:
+            told = node.clogctl_run("status", self.name)
+            return told.status == 0 and is_so(told.out)
+
+        wait_until(is_fine_and_so, what)
 
     def up(self, *options: str) -> str:
         """Returns the warnings."""

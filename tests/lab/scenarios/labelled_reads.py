@@ -82,7 +82,7 @@ def node_reads_the_leg_that_it_prefers(lab: Lab) -> None:
     lab.note(must(two, "leg", "data", "prefer", "/dev/mapper/dleg1").out)
     await_reads(two, "dleg1")
     assert leg_that_is_read(one) == "dleg0"
-    wait_until(lambda: "preferred and read" in must(two, "status", "data").out, "the status tells")
+    mirror.wait_fine(two, lambda status: "preferred and read" in status, "the status tells")
     two.kill_clogd()
     start_daemon(two, lasting_state, SOON)
     wait_until(lambda: mirror.status(two)["legs"][1].get("preferred") == "read", "it is remembered")

@@ -42,7 +42,7 @@ def data_moves_from_cluster_md(lab: Lab) -> None:
     paste(lab, "From Cluster MD", 0)
     loads = [VerifiedLoad(node, mirror.path, 8 + node.ident, 1, rate_iops=20).start() for node in lab.nodes]
     paste(lab, "From Cluster MD", 1)
-    wait_until(lambda: "md0" not in must(lab[1], "status", mirror.name).out, "the status names only the new disks")
+    mirror.wait_fine(lab[1], lambda status: "md0" not in status, "the status names only the new disks")
     paste(lab, "From Cluster MD", 2)
     await_more_writes(loads, 10)
     stop_loads(loads)
