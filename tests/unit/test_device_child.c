@@ -97,7 +97,7 @@ int device_dm_legs(const struct device_entry *entry, struct device_legs *legs)
 int device_dm_check_devices(const struct device_entry *entry, uint32_t devices_id)
 {
 	(void)entry, (void)devices_id;
-	return -ENOSYS;
+	return 0;
 }
 
 int device_dm_errors(const struct device_entry *entry)
@@ -165,12 +165,26 @@ static void a_device_that_cannot_be_asked_may_be_live(void **state)
 	assert_int_equal(-device_child_act(&request), EEXIST);
 }
 
+static void a_write_device_does_not_stay_suspended_whatever_its_name(void **state)
+{
+	const struct helper_request request = {HELPER_SUSPEND, "LVM-log",
+					       .device.known.mirror = {253, 1}};
+
+	(void)state;
+	device = (struct device_state){.name = "writes", .typed = "writes", .is_internal = true};
+	locked_by_others = NULL;
+	done[0] = '\0';
+	assert_int_equal(-device_child_act(&request), EOPNOTSUPP);
+	assert_string_equal(done, "lock writes, ");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_spellings_of_a_name_are_locked_first),
 		cmocka_unit_test(a_mirror_that_is_locked_by_either_is_left_alone),
 		cmocka_unit_test(a_device_that_cannot_be_asked_may_be_live),
+		cmocka_unit_test(a_write_device_does_not_stay_suspended_whatever_its_name),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "daemons/shared/disks/block_tree.h"
-#include "daemons/shared/disks/disk_id.h"
 #include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/dm_table.h"
 
@@ -16,16 +15,16 @@ enum { TOP, READ, WRITE, OTHER, DEVICES };
 /* Device N has the number 253:N. */
 static struct device {
 	const char *name; /* NULL: there is no such device */
-	const char *uuid;
+	bool is_internal;
 	const char *delay; /* the parameters of its live table, if that has this target */
 } devices[DEVICES];
 
 static int start(void **state)
 {
 	(void)state;
-	devices[TOP] = (struct device){"m", "", "253:1 0 0 253:2 0 0"};
-	devices[READ] = (struct device){"m-clogd-read", .uuid = DISK_ID_INTERNAL "1"};
-	devices[WRITE] = (struct device){"m-clogd-write", .uuid = DISK_ID_INTERNAL "2"};
+	devices[TOP] = (struct device){"m", false, "253:1 0 0 253:2 0 0"};
+	devices[READ] = (struct device){"m-clogd-read", .is_internal = true};
+	devices[WRITE] = (struct device){"m-clogd-write", .is_internal = true};
 	devices[OTHER] = (struct device){0};
 	return 0;
 }
@@ -41,9 +40,10 @@ static const struct device *find(const char *name)
 int dm_table_state(const char *name, struct dm_state *state)
 {
 	*state = (struct dm_state){.exists = find(name)};
-	if (state->exists)
-		(void)snprintf(state->number, sizeof(state->number), "253:%d",
-			       (int)(find(name) - devices));
+	if (!state->exists)
+		return 0;
+	state->is_internal = find(name)->is_internal;
+	(void)snprintf(state->number, sizeof(state->number), "253:%d", (int)(find(name) - devices));
 	return 0;
 }
 
@@ -62,9 +62,9 @@ bool block_tree_read(const char *device, const char *attribute, char *line, size
 {
 	const struct device *found = &devices[device[strlen("253:")] - '0'];
 
+	assert_string_equal(attribute, "dm/name");
 	if (found->name)
-		(void)snprintf(line, size, "%s",
-			       strcmp(attribute, "dm/name") == 0 ? found->name : found->uuid);
+		(void)snprintf(line, size, "%s", found->name);
 	return found->name;
 }
 
@@ -111,7 +111,7 @@ static void a_device_that_takes_over_the_name_is_not_the_mirror(void **state)
 
 	(void)state;
 	devices[TOP].name = "top";
-	devices[OTHER] = (struct device){"m", .uuid = ""};
+	devices[OTHER] = (struct device){"m", .is_internal = false};
 	assert_int_equal(split_names_find("m-clogd-write", &names, &is_split), 0);
 	assert_present(&names);
 	assert_int_equal(split_names_recall("m", &names), 0);
@@ -124,7 +124,7 @@ static void a_delay_target_of_somebody_else_does_not_split_a_mirror(void **state
 	bool is_split;
 
 	(void)state;
-	devices[WRITE] = (struct device){"plain", .uuid = ""};
+	devices[WRITE] = (struct device){"plain", .is_internal = false};
 	assert_int_equal(split_names_find("plain", &names, &is_split), 0);
 	assert_false(is_split);
 	assert_string_equal(names.user, "plain");
@@ -144,6 +144,20 @@ static void a_top_device_that_was_removed_has_its_usual_name(void **state)
 	assert_string_equal(names.user, "m");
 }
 
+static void a_renamed_write_device_is_not_taken_for_its_top_device(void **state)
+{
+	struct legs_names names;
+	bool is_split;
+
+	(void)state;
+	devices[TOP].name = NULL;
+	devices[WRITE].name = "writes";
+	assert_int_equal(split_names_find("writes", &names, &is_split), 0);
+	assert_true(is_split);
+	assert_string_equal(names.write, "writes");
+	assert_null(find(names.user));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -152,6 +166,8 @@ int main(void)
 		cmocka_unit_test_setup(a_delay_target_of_somebody_else_does_not_split_a_mirror,
 				       start),
 		cmocka_unit_test_setup(a_top_device_that_was_removed_has_its_usual_name, start),
+		cmocka_unit_test_setup(a_renamed_write_device_is_not_taken_for_its_top_device,
+				       start),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

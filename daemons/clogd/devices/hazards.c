@@ -10,6 +10,7 @@
 #include "daemons/shared/disks/disk_id.h"
 #include "daemons/shared/disks/queue_limits.h"
 #include "daemons/shared/disks/system_disk.h"
+#include "daemons/shared/dm/dm_table.h"
 #include "daemons/shared/dm/legs_plan.h"
 
 /* The file of a loop device may seem to be on that device, if it is mounted over the file's directory. */
@@ -147,10 +148,10 @@ void hazards_add_lack_of_flush(struct uuidmap *found, const char *device)
 static bool add_if_volume(void *context, const char *device)
 {
 	struct search *search = context;
-	char uuid[sizeof(DISK_ID_INTERNAL)];
+	char uuid[sizeof(DM_INTERNAL_UUID)];
 
 	if (block_tree_read(device, "dm/uuid", uuid, sizeof(uuid)) &&
-	    strncmp(uuid, "LVM-", strlen("LVM-")) == 0 && strcmp(uuid, DISK_ID_INTERNAL) != 0) {
+	    strncmp(uuid, "LVM-", strlen("LVM-")) == 0 && strcmp(uuid, DM_INTERNAL_UUID) != 0) {
 		disk_name(&DISK_ROOTS, device, search->path);
 		add(search, search->origin);
 	}

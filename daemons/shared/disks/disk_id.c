@@ -10,6 +10,7 @@
 
 #include "cluster/state/label/label.h"
 #include "common/text_append.h"
+#include "daemons/shared/dm/dm_table.h"
 
 #define HEX_DIGITS      "0123456789abcdefABCDEF"
 #define WWID_DIGITS_MIN 16
@@ -19,7 +20,7 @@
 #define VALUE_KEPT      112 /* leaves room for the kind, a hash and partition numbers */
 
 /* The form that makes LVM and libblkid skip a device (dm.c), with the digits of a labelled disk's identity in between. */
-#define MEMBER_PREFIX DISK_ID_INTERNAL "00000000000000000000000000"
+#define MEMBER_PREFIX DM_INTERNAL_UUID "00000000000000000000000000"
 #define DATA_SUFFIX   "-clogddisk"
 #define LOG_SUFFIX    "-clogdlog"
 
@@ -182,7 +183,7 @@ static void from_whole_map(const char *uuid, bool may_be_cut, char id[DISK_ID_SI
 	if (after(uuid, MEMBER_PREFIX))
 		from_member(after(uuid, MEMBER_PREFIX), id);
 	/* clogd's internal devices, and those whose UUID is made of a name or a device number. */
-	if (after(uuid, DISK_ID_INTERNAL) || after(uuid, "CRYPT-PLAIN-") || after(uuid, "devnode_"))
+	if (after(uuid, DM_INTERNAL_UUID) || after(uuid, "CRYPT-PLAIN-") || after(uuid, "devnode_"))
 		return;
 	if (disk_id_is_multipath(uuid) && !may_be_cut &&
 	    from_multipath(after(uuid, DISK_ID_MULTIPATH), id))

@@ -28,8 +28,6 @@ void disk_id_make(enum disk_id_source source, const char *value, unsigned partit
  */
 bool disk_id_is_named(const char *id, const char *word);
 
-/* The device-mapper UUIDs of all devices that clogd makes for itself begin with this. */
-#define DISK_ID_INTERNAL "LVM-clogd0"
 /* The device-mapper UUID of a multipath device begins with this. */
 #define DISK_ID_MULTIPATH "mpath-"
 bool disk_id_is_multipath(const char *dm_uuid);

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "daemons/shared/disks/block_tree.h"
-#include "daemons/shared/disks/disk_id.h"
 #include "daemons/shared/dm/dm_table.h"
 
 /* The devices of a split mirror, as MAJOR:MINOR. */
@@ -16,14 +15,6 @@ struct numbers {
 static bool read_name(const char *number, char name[DEVICE_NAME_SIZE])
 {
 	return block_tree_read(number, "dm/name", name, DEVICE_NAME_SIZE);
-}
-
-static bool is_internal(const char *number)
-{
-	char uuid[sizeof(DISK_ID_INTERNAL)];
-
-	return block_tree_read(number, "dm/uuid", uuid, sizeof(uuid)) &&
-	       strcmp(uuid, DISK_ID_INTERNAL) == 0;
 }
 
 /* False: the live table of that device is not that of a top device. */
@@ -66,16 +57,19 @@ int split_names_find(const char *mirror, struct legs_names *names, bool *is_spli
 	struct dm_state state;
 	int error = legs_names_of(mirror, names, is_split);
 
-	if (error || dm_table_state(mirror, &state) || !state.exists || !is_internal(state.number))
+	if (error || dm_table_state(mirror, &state) || !state.is_internal)
 		return error;
-	memcpy(numbers.write, state.number, sizeof(numbers.write));
-	block_tree_holders(state.number, &numbers, take_if_top);
-	if (!*numbers.top)
-		return 0;
+	/* No device has the name that is made from that of a renamed write device, so it can stand for a top device that is gone. */
+	if (!*is_split)
+		memcpy(names->user, names->write, sizeof(names->user));
 	*is_split = true;
 	(void)snprintf(names->write, sizeof(names->write), "%s", mirror);
-	correct_name(names->user, numbers.top);
-	correct_name(names->read, numbers.read);
+	memcpy(numbers.write, state.number, sizeof(numbers.write));
+	block_tree_holders(state.number, &numbers, take_if_top);
+	if (*numbers.top) {
+		correct_name(names->user, numbers.top);
+		correct_name(names->read, numbers.read);
+	}
 	return 0;
 }
 
@@ -83,13 +77,14 @@ int split_names_recall(const char *name, struct legs_names *names)
 {
 	char write[DEVICE_NAME_SIZE];
 	struct numbers numbers;
+	struct dm_state state;
 	bool is_split;
 	int error = legs_names_of(name, names, &is_split);
 
 	if (error)
 		return error;
-	if (!read_lower_devices(name, &numbers) || !is_internal(numbers.write) ||
-	    !read_name(numbers.write, write))
+	if (!read_lower_devices(name, &numbers) || !read_name(numbers.write, write) ||
+	    dm_table_state(write, &state) || !state.is_internal)
 		memcpy(write, names->write, sizeof(write));
 	return split_names_find(write, names, &is_split);
 }

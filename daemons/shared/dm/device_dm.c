@@ -341,6 +341,7 @@ int device_dm_state(const struct device_entry *entry, struct device_state *state
 		*state = (struct device_state){
 			.suspended = info.suspended,
 			.has_inactive_table = info.inactive_table,
+			.is_internal = dm_call_found_internal(task),
 		};
 		(void)snprintf(state->name, sizeof(state->name), "%s", dm_task_get_name(task));
 		find_typed_name(task, state);
@@ -354,20 +355,12 @@ int device_dm_suspend(const struct device_entry *entry)
 	return dm_call_suspend(new_task(DM_DEVICE_SUSPEND, entry));
 }
 
-/* One of the lower devices of a mirror that is split. */
-static bool is_internal(const struct device_entry *entry)
-{
-	struct device_state state;
-	struct legs_names names;
-	bool is_split = false;
-
-	return device_dm_state(entry, &state) == 0 &&
-	       legs_names_of(state.name, &names, &is_split) == 0 && is_split;
-}
-
 int device_dm_resume(const struct device_entry *entry)
 {
-	return dm_call_resume(new_task(DM_DEVICE_RESUME, entry), is_internal(entry));
+	struct device_state state;
+	bool is_internal = device_dm_state(entry, &state) == 0 && state.is_internal;
+
+	return dm_call_resume(new_task(DM_DEVICE_RESUME, entry), is_internal);
 }
 
 int device_dm_clear(const struct device_entry *entry)

@@ -71,6 +71,7 @@ struct device_state {
 	char typed[DEVICE_NAME_SIZE];
 	bool suspended;
 	bool has_inactive_table;
+	bool is_internal; /* one that clogd has made for itself, such as the write device of a split mirror */
 };
 int device_dm_state(const struct device_entry *entry, struct device_state *state);
 /* As dm_call_suspend(). */

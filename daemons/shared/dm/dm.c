@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/shared/dm/dm.h"
+#include "daemons/shared/dm/dm_table.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/random.h>
 
 void dm_call_free(struct dm_task *task)
@@ -73,9 +75,14 @@ static bool set_internal_uuid(struct dm_task *task)
 
 	if (getrandom(id, sizeof(id), 0) != (ssize_t)sizeof(id))
 		return false;
-	(void)snprintf(uuid, sizeof(uuid), "LVM-clogd%027d%016" PRIx64 "%016" PRIx64 "-clogd", 0,
-		       id[0], id[1]);
+	(void)snprintf(uuid, sizeof(uuid),
+		       DM_INTERNAL_UUID "%026d%016" PRIx64 "%016" PRIx64 "-clogd", 0, id[0], id[1]);
 	return dm_task_set_uuid(task, uuid);
+}
+
+bool dm_call_found_internal(const struct dm_task *task)
+{
+	return strncmp(dm_task_get_uuid(task), DM_INTERNAL_UUID, strlen(DM_INTERNAL_UUID)) == 0;
 }
 
 int dm_call_create_internal(struct dm_task *task)

@@ -15,6 +15,8 @@ struct dm_task *dm_call_by_number(int type, unsigned major_number, unsigned mino
 /* The caller can read the answer afterwards, and must free the task. */
 int dm_call_run(struct dm_task *task);
 void dm_call_free(struct dm_task *task);
+/* Of a task that has run and found its device: that is one of clogd's internal devices. */
+bool dm_call_found_internal(const struct dm_task *task);
 
 /* The following functions run the task and free it. With `is_set_up` false, setting an option has failed: -ENOMEM. */
 int dm_call_finish(struct dm_task *task, bool is_set_up);

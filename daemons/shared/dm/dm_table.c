@@ -31,6 +31,7 @@ int dm_table_state(const char *name, struct dm_state *state)
 		state->suspended = info.suspended;
 		state->has_live = info.live_table;
 		state->has_loaded = info.inactive_table;
+		state->is_internal = dm_call_found_internal(task);
 		state->open_count = info.open_count;
 		(void)snprintf(state->number, sizeof(state->number), "%u:%u", info.major,
 			       info.minor);

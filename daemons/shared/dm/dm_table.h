@@ -26,6 +26,8 @@ struct dm_table {
 };
 
 #define DM_ZERO_SUFFIX "-zero"
+/* The UUIDs of all devices that clogd makes for itself begin with this. */
+#define DM_INTERNAL_UUID "LVM-clogd0"
 
 #define DM_NUMBER_SIZE 24
 
@@ -33,7 +35,8 @@ struct dm_state {
 	bool exists;
 	bool suspended;
 	bool has_live;
-	bool has_loaded; /* a table that is not in use yet */
+	bool has_loaded;  /* a table that is not in use yet */
+	bool is_internal; /* it has such a UUID */
 	int open_count;
 	char number[DM_NUMBER_SIZE]; /* MAJOR:MINOR */
 };

@@ -10,6 +10,7 @@
 
 #include "common/memory.h"
 #include "daemons/shared/disks/block_tree.h"
+#include "daemons/shared/dm/dm_table.h"
 #include "daemons/shared/sysfs.h"
 
 #define FOLDER_SIZE 128
@@ -46,7 +47,7 @@ static bool is_candidate(const char *number, enum label_scan_scope scope)
 		return false;
 	folder_of(number, folder);
 	return !sysfs_begins_with(folder, "size", "0") &&
-	       !sysfs_begins_with(folder, "dm/uuid", DISK_ID_INTERNAL) &&
+	       !sysfs_begins_with(folder, "dm/uuid", DM_INTERNAL_UUID) &&
 	       !(scope == LABEL_SCAN_FREE && block_tree_has_holder(number)) && !is_held(number) &&
 	       !disk_scan_is_path(&DISK_ROOTS, number);
 }

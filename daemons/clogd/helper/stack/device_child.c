@@ -14,7 +14,6 @@
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disks/system_disk.h"
 #include "daemons/shared/dm/device_lock.h"
-#include "daemons/shared/dm/legs_plan.h"
 #include "daemons/shared/labels/device_find.h"
 
 #define RESUME_TRIES    100
@@ -108,12 +107,9 @@ static int cycle(const struct device_entry *entry)
  */
 static int check_may_suspend(const struct device_entry *entry, const struct device_state *state)
 {
-	struct legs_names names;
-	bool is_split = false;
-
 	if (state->has_inactive_table)
 		return -EBUSY;
-	if (legs_names_of(state->name, &names, &is_split) || is_split)
+	if (state->is_internal)
 		return -EOPNOTSUPP;
 	return system_disk_is("/proc/self/mountinfo", "/sys", entry->major_number,
 			      entry->minor_number)

@@ -162,7 +162,7 @@ bool legs_child_remove_abandoned(const char *name)
 	struct legs_names names;
 	bool is_split;
 
-	if (legs_names_of(name, &names, &is_split) < 0 || !is_split ||
+	if (split_names_find(name, &names, &is_split) < 0 || !is_split ||
 	    !legs_child_is_abandoned(&names))
 		return false;
 	(void)legs_child_remove(names.write);

@@ -15,6 +15,7 @@
 #include "daemons/shared/disks/block_tree.h"
 #include "daemons/shared/disks/disk_id.h"
 #include "daemons/shared/disks/queue_limits.h"
+#include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/split_mirror.h"
 
 static void report_change(const char *name, const char *number, bool is_by_sysfs)
@@ -96,18 +97,18 @@ static int update_devices(const void *context, const struct device_entry *entry,
 /* On the device that users open. This needs no lock, so it also protects a mirror that cannot be reloaded now. */
 static int refuse_discards(const struct device_entry *entry)
 {
-	char top[DEVICE_NAME_SIZE];
+	struct legs_names names;
 	struct dm_state state;
-	int error;
+	bool is_split;
+	int error = split_names_find(entry->name, &names, &is_split);
 
-	memcpy(top, entry->name, sizeof(top));
-	legs_cut_suffix(top);
-	error = dm_table_state(top, &state);
+	if (!error)
+		error = dm_table_state(names.user, &state);
 	if (error || !state.exists || !queue_limits_takes_discards(state.number))
 		return error;
 	error = queue_limits_refuse_discards(state.number);
 	if (!error)
-		report_change(top, state.number, true);
+		report_change(names.user, state.number, true);
 	return error;
 }
 
