@@ -26,11 +26,12 @@
 #include "daemons/clogd/control/verified.h"
 #include "daemons/clogd/store/legs_index.h"
 #include "daemons/clogd/store/run_state.h"
+#include "daemons/shared/files/change_note.h"
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/files/legs_file.h"
-#include "daemons/shared/files/next_table.h"
-#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/tables/next_table.h"
+#include "daemons/shared/tables/table_cache.h"
 #include "tests/lib/engine_harness.h"
 
 #define UUID    "LVM-stored"
@@ -208,7 +209,7 @@ static void the_configured_table_and_its_disks_are_read(void **state)
 		assert_int_not_equal(disks[i].sequence, 0);
 		assert_false(disks[i].replaced);
 	}
-	assert_true(table_cache_is_changing(UUID));
+	assert_true(change_note_exists(UUID));
 }
 
 struct wanted_file {

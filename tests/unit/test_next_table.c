@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemons/shared/files/next_table.h"
 #include "daemons/shared/files/proposal_line.h"
-#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/tables/next_table.h"
+#include "daemons/shared/tables/table_cache.h"
 #include "daemons/shared/tasks/redefine_text.h"
 #include "tests/unit/fake_sysfs.h"
 

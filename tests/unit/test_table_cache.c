@@ -9,7 +9,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/files/change_note.h"
+#include "daemons/shared/tables/table_cache.h"
 
 #define UUID   "LVM-log"
 #define STORES 2000
@@ -69,12 +70,12 @@ static void the_disks_never_take_the_place_of_the_table(void **state)
 static void a_change_is_noted_with_its_length(void **state)
 {
 	(void)state;
-	table_cache_begin_change(UUID, 1ULL << 40);
-	assert_true(table_cache_is_changing(UUID) && table_cache_any_changing());
-	assert_int_equal(table_cache_changing_sectors(UUID), 1ULL << 40);
-	table_cache_end_change(UUID);
-	assert_false(table_cache_is_changing(UUID) || table_cache_any_changing());
-	assert_int_equal(table_cache_changing_sectors(UUID), 0);
+	change_note_begin(UUID, 1ULL << 40);
+	assert_true(change_note_exists(UUID) && change_note_any());
+	assert_int_equal(change_note_sectors(UUID), 1ULL << 40);
+	change_note_end(UUID);
+	assert_false(change_note_exists(UUID) || change_note_any());
+	assert_int_equal(change_note_sectors(UUID), 0);
 }
 
 int main(void)

@@ -6,7 +6,7 @@
 #include "daemons/clogctl/cli/command.h"
 #include "daemons/shared/disks/disk_scan.h"
 #include "daemons/shared/dm/legs_plan.h"
-#include "daemons/shared/files/next_table.h"
+#include "daemons/shared/tables/next_table.h"
 
 /* It must not be copied: `line` points into itself. */
 struct defined_mirror {

@@ -2,7 +2,7 @@
 /*
  * Keeps the queue limits of this node's mirrors up to date (queue_limits.h), and finds their hazards (hazards.h). While all is
  * well, that costs a thread one pass through sysfs each second, or fewer on a node with thousands of devices. If a device is
- * outdated, a helper process reloads it (limits_child.h). That happens once for each change below the device, so a limit that
+ * outdated, a helper process reloads it (limits.h). That happens once for each change below the device, so a limit that
  * an administrator has set stays until then. The helper also switches off discards wherever the table of a mirror cannot refuse them.
  */
 #ifndef CLOGD_DAEMONS_LIMITS_WATCH_H

@@ -7,10 +7,12 @@
 
 #include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/devices/helper_packet.h"
-#include "daemons/clogd/helper/hangs/hang_child.h"
-#include "daemons/clogd/helper/stack/device_child.h"
-#include "daemons/clogd/helper/stack/legs_child.h"
-#include "daemons/clogd/helper/stack/limits_child.h"
+#include "daemons/clogd/helper/hangs/hang_actions.h"
+#include "daemons/clogd/helper/legs/legs_actions.h"
+#include "daemons/clogd/helper/legs/look.h"
+#include "daemons/clogd/helper/legs/repair_io.h"
+#include "daemons/clogd/helper/stack/device_actions.h"
+#include "daemons/clogd/helper/stack/limits.h"
 #include "daemons/clogd/helper/vote/prepare.h"
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/process_title.h"
@@ -21,27 +23,27 @@ static const struct {
 	const char *name; /* in lists of processes */
 	int (*run)(const struct helper_request *request);
 } actions[HELPER_ACTIONS] = {
-	[HELPER_SUSPEND_RESUME] = {"suspend-resume", device_child_act},
-	[HELPER_RELOAD] = {"reload", device_child_act},
-	[HELPER_WAKE] = {"wake", device_child_act},
-	[HELPER_ERRORS] = {"errors", device_child_act},
-	[HELPER_LIVE] = {"live", device_child_act},
-	[HELPER_SUSPEND] = {"suspend", device_child_act},
-	[HELPER_RESUME] = {"resume", device_child_act},
-	[HELPER_FLUSH] = {"flush", device_child_flush},
-	[HELPER_LOOK] = {"legs-look", legs_child_act},
-	[HELPER_IDENTIFY] = {"legs-identify", legs_child_act},
-	[HELPER_CHANGE] = {"legs-change", legs_child_act},
-	[HELPER_USE] = {"legs-use", legs_child_act},
-	[HELPER_ADVANCE] = {"legs-advance", legs_child_act},
+	[HELPER_SUSPEND_RESUME] = {"suspend-resume", device_actions_run},
+	[HELPER_RELOAD] = {"reload", device_actions_run},
+	[HELPER_WAKE] = {"wake", device_actions_run},
+	[HELPER_ERRORS] = {"errors", device_actions_run},
+	[HELPER_LIVE] = {"live", device_actions_run},
+	[HELPER_SUSPEND] = {"suspend", device_actions_run},
+	[HELPER_RESUME] = {"resume", device_actions_run},
+	[HELPER_FLUSH] = {"flush", device_actions_flush},
+	[HELPER_LOOK] = {"legs-look", legs_actions_run},
+	[HELPER_IDENTIFY] = {"legs-identify", legs_actions_run},
+	[HELPER_CHANGE] = {"legs-change", legs_actions_run},
+	[HELPER_USE] = {"legs-use", legs_actions_run},
+	[HELPER_ADVANCE] = {"legs-advance", legs_actions_run},
 	[HELPER_VOTE] = {"prepare", prepare_vote},
-	[HELPER_AUTO_REPAIR] = {"auto-repair", legs_child_auto_repair},
-	[HELPER_REPAIR] = {"legs-repair", legs_child_repair},
-	[HELPER_LIST] = {"list", device_child_list},
-	[HELPER_LEG_ERRORS] = {"legs-errors", legs_child_errors},
-	[HELPER_LIMITS] = {"limits", limits_child_update},
-	[HELPER_HANG_SURVEY] = {"hang-survey", hang_child_survey},
-	[HELPER_HANG_RELEASE] = {"hang-release", hang_child_release},
+	[HELPER_AUTO_REPAIR] = {"auto-repair", legs_actions_plan_repair},
+	[HELPER_REPAIR] = {"legs-repair", repair_io_run},
+	[HELPER_LIST] = {"list", device_actions_list},
+	[HELPER_LEG_ERRORS] = {"legs-errors", look_list_errors},
+	[HELPER_LIMITS] = {"limits", limits_update},
+	[HELPER_HANG_SURVEY] = {"hang-survey", hang_actions_survey},
+	[HELPER_HANG_RELEASE] = {"hang-release", hang_actions_release},
 };
 
 static int serve(const struct helper_request *request, struct bytes_buffer *answer)

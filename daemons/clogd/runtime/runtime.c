@@ -27,7 +27,7 @@
 #include "daemons/clogd/runtime/runtime_ports.h"
 #include "daemons/clogd/runtime/verbs/verbs.h"
 #include "daemons/shared/clock.h"
-#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/files/change_note.h"
 
 #define CLUSTER_GROUP_NAME "clogd"
 
@@ -80,7 +80,7 @@ static void find_errors_of_before(struct runtime *runtime)
 {
 	qb_loop_timer_handle ignored;
 
-	if (table_cache_any_changing())
+	if (change_note_any())
 		error_watch_check_all(runtime->error_watch);
 	else
 		(void)qb_loop_timer_add(runtime->loop, QB_LOOP_LOW, RECONNECTED_NS, runtime,

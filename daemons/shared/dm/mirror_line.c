@@ -158,6 +158,13 @@ void mirror_line_put_in_order(struct mirror_line *line)
 	line->first_leg = 0;
 }
 
+void mirror_line_add_spares(struct mirror_line *line)
+{
+	for (size_t i = 0; i < line->spare_count; i++)
+		line->legs[line->leg_count++] =
+			(struct mirror_leg){.device = line->spares[i], .offset = "0"};
+}
+
 const char *mirror_line_log_device(const struct mirror_line *line)
 {
 	for (size_t i = 0; i + 1 < line->log_count; i++)

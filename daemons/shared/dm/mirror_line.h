@@ -68,6 +68,8 @@ bool mirror_line_is_resyncing(const char *status);
 #define MIRROR_LETTERS_OF_WRITES "DFS"
 /* Puts legs and spares in their usual order, where another one was named first. */
 void mirror_line_put_in_order(struct mirror_line *line);
+/* Appends the spares to the legs, so that both are indexed by place. */
+void mirror_line_add_spares(struct mirror_line *line);
 
 /* The words of the log that can be changed while the mirror is in use. */
 struct mirror_switches {

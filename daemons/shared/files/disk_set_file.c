@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "daemons/shared/files/legs_file.h"
-#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/files/mirror_file.h"
 
 #define SET_ENDING  ".set"
 #define SEEN_ENDING ".names"
@@ -18,22 +18,22 @@ static_assert(sizeof(struct seen_disks) <= LEGS_FILE_BYTES_MAX, "so do the disks
 
 int disk_set_file_publish(const char *uuid, const void *bytes, size_t size)
 {
-	int error = table_cache_write(uuid, SET_ENDING, bytes, size);
+	int error = mirror_file_write(uuid, SET_ENDING, bytes, size);
 
 	if (error)
-		table_cache_remove(uuid, SET_ENDING);
+		mirror_file_remove(uuid, SET_ENDING);
 	return error;
 }
 
 void disk_set_file_withdraw_all(void)
 {
-	table_cache_remove_all(SET_ENDING);
+	mirror_file_remove_all(SET_ENDING);
 }
 
 bool disk_set_file_load(const char *uuid, struct disk_set *set, uint32_t *node)
 {
 	uint8_t bytes[LEGS_FILE_BYTES_MAX];
-	size_t size = table_cache_read(uuid, SET_ENDING, bytes, sizeof(bytes));
+	size_t size = mirror_file_read(uuid, SET_ENDING, bytes, sizeof(bytes));
 
 	return disk_set_load(bytes, size, set, node);
 }
@@ -70,7 +70,7 @@ int disk_set_file_store_paths(const char *uuid, uint32_t devices_id,
 		bytes_put_u8(&buffer, '\0');
 	}
 	name_paths(devices_id, ending);
-	error = table_cache_write(uuid, ending, buffer.data, buffer.size);
+	error = mirror_file_write(uuid, ending, buffer.data, buffer.size);
 	bytes_free(&buffer);
 	return error;
 }
@@ -82,7 +82,7 @@ void disk_set_file_load_paths(const char *uuid, uint32_t devices_id, struct disk
 	size_t size;
 
 	name_paths(devices_id, ending);
-	size = table_cache_read(uuid, ending, text, sizeof(text) - 1);
+	size = mirror_file_read(uuid, ending, text, sizeof(text) - 1);
 	text[size] = '\0';
 	memset(paths, 0, sizeof(*paths));
 	for (size_t place = 0, at = 0; place < DISK_PLACES; place++)
@@ -133,14 +133,14 @@ void disk_set_file_encode_seen(const struct seen_disks *seen, struct bytes_buffe
 
 void disk_set_file_publish_seen(const char *uuid, const void *bytes, size_t size)
 {
-	if (!size || table_cache_write(uuid, SEEN_ENDING, bytes, size))
-		table_cache_remove(uuid, SEEN_ENDING);
+	if (!size || mirror_file_write(uuid, SEEN_ENDING, bytes, size))
+		mirror_file_remove(uuid, SEEN_ENDING);
 }
 
 void disk_set_file_load_seen(const char *uuid, struct seen_disks *seen)
 {
 	char text[sizeof(*seen) + 1];
-	size_t size = table_cache_read(uuid, SEEN_ENDING, text, sizeof(text) - 1);
+	size_t size = mirror_file_read(uuid, SEEN_ENDING, text, sizeof(text) - 1);
 	size_t at = 0;
 
 	text[size] = '\0';

@@ -7,7 +7,7 @@
 
 #include "cluster/state/label/label_verdict.h"
 #include "daemons/shared/files/disk_set_file.h"
-#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/files/mirror_file.h"
 #include "daemons/shared/paths.h"
 
 #define LABEL_ENDING    ".label"
@@ -20,20 +20,20 @@ int label_file_store(const struct label_record *record)
 	uint8_t block[LABEL_BLOCK_BYTES];
 
 	label_record_encode(record, block);
-	return table_cache_write(record->uuid, LABEL_ENDING, block, sizeof(block));
+	return mirror_file_write(record->uuid, LABEL_ENDING, block, sizeof(block));
 }
 
 bool label_file_load(const char *uuid, struct label_record *record)
 {
 	uint8_t block[LABEL_BLOCK_BYTES] = {0};
 
-	(void)table_cache_read(uuid, LABEL_ENDING, block, sizeof(block));
+	(void)mirror_file_read(uuid, LABEL_ENDING, block, sizeof(block));
 	return label_record_decode(block, record) == LABEL_VALID;
 }
 
 void label_file_remove(const char *uuid)
 {
-	table_cache_remove(uuid, LABEL_ENDING);
+	mirror_file_remove(uuid, LABEL_ENDING);
 }
 
 void label_file_list(void *context, void (*take)(void *context, const struct label_record *record))
@@ -89,36 +89,36 @@ struct label_file_mirror label_file_find_unlabelled(const char *hardware_id, con
 void label_file_set_down(const char *uuid, bool is_down)
 {
 	if (is_down)
-		(void)table_cache_write(uuid, DOWN_ENDING, "\n", 1);
+		(void)mirror_file_write(uuid, DOWN_ENDING, "\n", 1);
 	else
-		table_cache_remove(uuid, DOWN_ENDING);
+		mirror_file_remove(uuid, DOWN_ENDING);
 }
 
 bool label_file_is_down(const char *uuid)
 {
 	char byte;
 
-	return table_cache_read(uuid, DOWN_ENDING, &byte, 1) > 0;
+	return mirror_file_read(uuid, DOWN_ENDING, &byte, 1) > 0;
 }
 
 int label_file_publish_entry(const char *uuid, const void *bytes, size_t size)
 {
-	int error = size ? table_cache_write(uuid, ENTRY_ENDING, bytes, size) : 0;
+	int error = size ? mirror_file_write(uuid, ENTRY_ENDING, bytes, size) : 0;
 
 	if (error || !size)
-		table_cache_remove(uuid, ENTRY_ENDING);
+		mirror_file_remove(uuid, ENTRY_ENDING);
 	return error;
 }
 
 void label_file_withdraw_entries(void)
 {
-	table_cache_remove_all(ENTRY_ENDING);
+	mirror_file_remove_all(ENTRY_ENDING);
 }
 
 bool label_file_load_entry(const char *uuid, struct legs_entry *entry)
 {
 	uint8_t bytes[ENTRY_BYTES_MAX];
-	size_t size = table_cache_read(uuid, ENTRY_ENDING, bytes, sizeof(bytes));
+	size_t size = mirror_file_read(uuid, ENTRY_ENDING, bytes, sizeof(bytes));
 	struct bytes_reader reader;
 
 	*entry = (struct legs_entry){0};

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/text_append.h"
-#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/files/mirror_file.h"
 
 #define ENDING_SIZE        24
 #define PROPOSAL_LINE_SIZE (PROPOSAL_TEXT_SIZE + 160)
@@ -73,7 +73,7 @@ int proposal_line_store(const char *uuid, uint32_t ticket, const struct proposal
 	char ending[ENDING_SIZE];
 
 	write_line(proposal, line);
-	return table_cache_write(uuid, name_file(ticket, ending), line, strlen(line));
+	return mirror_file_write(uuid, name_file(ticket, ending), line, strlen(line));
 }
 
 bool proposal_line_load(const char *uuid, uint32_t ticket, struct proposal *proposal)
@@ -81,7 +81,7 @@ bool proposal_line_load(const char *uuid, uint32_t ticket, struct proposal *prop
 	char line[PROPOSAL_LINE_SIZE];
 	char ending[ENDING_SIZE];
 
-	line[table_cache_read(uuid, name_file(ticket, ending), line, sizeof(line) - 1)] = '\0';
+	line[mirror_file_read(uuid, name_file(ticket, ending), line, sizeof(line) - 1)] = '\0';
 	return parse_line(line, proposal);
 }
 
@@ -89,5 +89,5 @@ void proposal_line_remove(const char *uuid, uint32_t ticket)
 {
 	char ending[ENDING_SIZE];
 
-	table_cache_remove(uuid, name_file(ticket, ending));
+	mirror_file_remove(uuid, name_file(ticket, ending));
 }

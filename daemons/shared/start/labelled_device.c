@@ -14,7 +14,7 @@
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/dm/dm.h"
 #include "daemons/shared/dm/split_mirror.h"
-#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/files/change_note.h"
 #include "daemons/shared/labels/label_member.h"
 
 #define AGAIN_MS 50
@@ -246,10 +246,10 @@ static bool leave_reads_to_clogd(const struct legs_names *names, const char *uui
 
 	if (split_mirror_is_accepted(names))
 		return false;
-	table_cache_begin_change(uuid, 0);
+	change_note_begin(uuid, 0);
 	is_left = !split_mirror_is_accepted(names);
 	if (!is_left)
-		table_cache_end_change(uuid);
+		change_note_end(uuid);
 	return is_left;
 }
 

@@ -10,7 +10,7 @@
 
 #include "common/memory.h"
 #include "daemons/shared/files/label_file.h"
-#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/files/mirror_file.h"
 #include "daemons/shared/paths.h"
 #include "daemons/shared/start/labelled_cib.h"
 
@@ -104,7 +104,7 @@ void labelled_expected_note_attempt(const struct labelled_mirror *mirror, const 
 	if (failure && mirror->owner != LABEL_OWN && !mirror->is_remembered)
 		return;
 	note.attempt = failure ? EXPECTED_FAILED : EXPECTED_STARTED;
-	(void)table_cache_write(mirror->uuid, NOTE_ENDING, &note, sizeof(note));
+	(void)mirror_file_write(mirror->uuid, NOTE_ENDING, &note, sizeof(note));
 	label_file_set_down(mirror->uuid, false);
 }
 
@@ -116,13 +116,13 @@ void labelled_expected_note_user(const char *uuid)
 	/* Only "clogctl create" puts the name into the UUID. */
 	if (strspn(uuid, "0123456789abcdef") != LABELLED_UUID_DIGITS ||
 	    uuid[LABELLED_UUID_DIGITS] != '-' || label_file_load(uuid, &record) ||
-	    table_cache_read(uuid, NOTE_ENDING, &note, sizeof(note)))
+	    mirror_file_read(uuid, NOTE_ENDING, &note, sizeof(note)))
 		return;
 	/* Without a label, this node cannot tell whether Pacemaker starts the mirror. */
 	if (access(LABELLED_CIB, F_OK) == 0 || errno != ENOENT)
 		return;
 	note = describe(uuid, uuid + LABELLED_UUID_DIGITS + 1, UNKNOWN);
-	(void)table_cache_write(uuid, NOTE_ENDING, &note, sizeof(note));
+	(void)mirror_file_write(uuid, NOTE_ENDING, &note, sizeof(note));
 }
 
 void labelled_expected_dismiss(const char *word)
@@ -144,6 +144,6 @@ void labelled_expected_dismiss(const char *word)
 
 void labelled_expected_forget(const char *uuid)
 {
-	table_cache_remove(uuid, NOTE_ENDING);
+	mirror_file_remove(uuid, NOTE_ENDING);
 	label_file_set_down(uuid, false);
 }

@@ -2,8 +2,8 @@
 #include "tests/sim/labels/helper.h"
 
 #include "daemons/clogctl/start/labelled_command.h"
-#include "daemons/clogd/helper/stack/legs_child_label.h"
-#include "daemons/clogd/helper/stack/legs_child_members.h"
+#include "daemons/clogd/helper/labelled/leg_labels.h"
+#include "daemons/clogd/helper/labelled/members.h"
 #include "daemons/shared/labels/label_member.h"
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/labels/process.h"
@@ -30,20 +30,20 @@ int helper_secure_labels(const struct legs_layout *layout)
 {
 	const struct legs_request request = request_for(layout);
 
-	return legs_child_secure_labels(&request);
+	return leg_labels_secure(&request);
 }
 
 void helper_refresh_labels(void)
 {
 	const struct legs_request request = request_for(NULL);
 
-	legs_child_refresh_labels(&request);
+	leg_labels_refresh(&request);
 }
 
 void helper_advance_labels(void)
 {
 	const struct legs_request request = request_for(NULL);
-	int result = legs_child_advance_labels(&request);
+	int result = leg_labels_advance(&request);
 	struct daemon *daemon;
 
 	process_step();
@@ -77,7 +77,7 @@ void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use,
 		findings[place] = (struct legs_finding){
 			.works = !(sight->failing & ~orders.offline & PLACE_BIT(place)),
 			.obstacle = sight->obstacles[place]};
-	found = legs_child_judge_labels(&request, mirror, in_use, findings);
+	found = leg_labels_judge(&request, mirror, in_use, findings);
 	sight->replaced = found.replaced;
 	sight->changed = found.changed;
 	sight->failing = 0;
@@ -115,7 +115,7 @@ static bool try_repair(struct auto_repair *repair)
 	const struct proposal_status *status;
 
 	process_renew_record();
-	if (legs_child_plan_repair(process->mirror->uuid, &process->record, repair))
+	if (members_plan_repair(process->mirror->uuid, &process->record, repair))
 		return false;
 	if (!repair->is_due)
 		return true;

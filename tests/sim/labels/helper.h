@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the daemon's helper does about labels, around the real legs_child_label.c and legs_child_members.c. From a process. */
+/* What the daemon's helper does about labels, around the real leg_labels.c and members.c. From a process. */
 #ifndef CLOGD_SIM_LABEL_HELPER_H
 #define CLOGD_SIM_LABEL_HELPER_H
 

@@ -360,7 +360,7 @@ static bool find_mirror(const struct node *node, const char *uuid, uint32_t *ind
 	return mirror != NULL;
 }
 
-/* The helper process: it leaves a device alone that somebody else is changing (daemons/clogd/helper/stack/device_child.c). */
+/* The helper process: it leaves a device alone that somebody else is changing (daemons/clogd/helper/stack/device_actions.c). */
 static int cycle_if_idle(const struct command *command)
 {
 	struct mapped_device *device = command->kernel->devices[command->index];

@@ -282,7 +282,7 @@ static int apply(const struct command *command, struct mapped_device *device,
 	return 0;
 }
 
-/* As daemons/clogd/helper/stack/legs_child_change.c. */
+/* As daemons/clogd/helper/stack/change.c. */
 static int reconcile(const struct command *command, struct mapped_device *device,
 		     const struct definition *definition, enum stack_barrier barrier,
 		     uint32_t *ready_id)

@@ -54,7 +54,7 @@ static char letter_of(const struct mirror_set *set, uint32_t index)
 	return set->error_count[index] ? 'R' : 'A';
 }
 
-/* As in daemons/clogd/helper/stack/legs_child_look.c. */
+/* As in daemons/clogd/helper/legs/look.c. */
 static void read_errors(const struct mirror_set *set, const struct definition *definition,
 			const struct legs_layout *layout, struct legs_sight *sight)
 {
@@ -94,7 +94,7 @@ void legs_helper_read_errors(struct daemon *daemon, const char *uuid)
 	admin_start(daemon->node, world_mirror(daemon->world, uuid)->index, false, run_read_errors);
 }
 
-/* As next_table_derive() and legs_child_attach_members(): a node that was starting the mirror has had no vote. */
+/* As next_table_derive() and members_attach(): a node that was starting the mirror has had no vote. */
 static void derive_next_table(struct kernel *kernel, struct mirror *mirror, uint32_t configured_id)
 {
 	const struct disk_set *set = kernel->disk_sets[mirror->index];
@@ -130,7 +130,7 @@ uint32_t legs_look_agreed_size(const struct mirror_set *live, const struct defin
 	const struct next_table *next = &live->kernel->next_tables[live->mirror->index];
 	const struct disk_set *set = live->kernel->disk_sets[live->mirror->index];
 
-	/* As follow_growth() in daemons/clogd/helper/stack/legs_child_find.c. */
+	/* As follow_growth() in daemons/clogd/helper/stack/find.c. */
 	if (live->mirror->labels && set && set->shape.devices_id == definition->devices_id)
 		return (uint32_t)(set->shape.size_sectors /
 				  live->mirror->settings.region_size_sectors);
@@ -160,7 +160,7 @@ static struct mirror_shape shape_of(const struct mirror_set *live,
 			 agreed > live->region_count ? agreed : live->region_count);
 }
 
-/* As in daemons/clogd/helper/stack/legs_child_choose.c. */
+/* As in daemons/clogd/helper/tables/choose_disks.c. */
 static void drop_unknown(const struct mirror_set *live, const struct mirror_shape *shape,
 			 struct legs_devices *devices)
 {
@@ -216,7 +216,7 @@ static uint8_t count_readable_legs(const struct mapped_device *device,
 	return observed.readable_legs;
 }
 
-/* As needs_other_tables() in daemons/clogd/helper/stack/legs_child_look.c. */
+/* As needs_other_tables() in daemons/clogd/helper/legs/look.c. */
 static bool needs_other_tables(const struct mapped_device *device,
 			       const struct definition *definition,
 			       const struct legs_layout *layout, uint16_t failing)

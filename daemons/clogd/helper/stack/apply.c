@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "daemons/clogd/helper/stack/legs_child_request.h"
+#include "daemons/clogd/helper/mirror/legs_mirror.h"
 #include "daemons/clogd/helper/stack/observe.h"
 #include "daemons/shared/dm/split_mirror.h"
 

@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <string.h>
 
-#include "daemons/clogd/helper/stack/legs_child_request.h"
+#include "daemons/clogd/helper/mirror/legs_mirror.h"
 #include "daemons/shared/dm/split_mirror.h"
-#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/files/change_note.h"
 
 const char *observe_name(const struct legs_names *names, enum stack_role role)
 {
@@ -89,8 +89,8 @@ int observe_stack(const struct legs_request *request, const struct legs_mirror *
 	int error = 0;
 
 	*observed = (struct stack_observed){
-		.is_changing = table_cache_is_changing(request->uuid),
-		.changing_sectors = table_cache_changing_sectors(request->uuid),
+		.is_changing = change_note_exists(request->uuid),
+		.changing_sectors = change_note_sectors(request->uuid),
 		.configured_id = mirror->configured.devices_id,
 		.unusable = mirror->unusable,
 		.reserved_sectors = mirror_line_reserved_sectors(&mirror->live),

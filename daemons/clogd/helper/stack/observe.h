@@ -13,7 +13,7 @@ struct legs_mirror;
 struct legs_request;
 
 const char *observe_name(const struct legs_names *names, enum stack_role role);
-/* `mirror` is what legs_child_find() has just found. 0 or a negative errno. */
+/* `mirror` is what find_mirror() has just found. 0 or a negative errno. */
 int observe_stack(const struct legs_request *request, const struct legs_mirror *mirror,
 		  struct stack_observed *observed);
 /* The mirror target has the requested layout, but reads take another way than they should, or it has yet to grow. */

@@ -7,7 +7,7 @@
 
 #include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/device_lock.h"
-#include "daemons/shared/files/table_cache.h"
+#include "daemons/shared/files/change_note.h"
 
 /* A suspend waits for the I/O in flight, and all new I/O waits meanwhile. So does the removal of a leg that has just failed. */
 #define DRAIN_S 5
@@ -39,7 +39,7 @@ int reload_use_loaded(const char *name, bool is_mirror, bool is_internal)
 static int check_mirror_idle(const struct device_entry *entry, const struct legs_names *names,
 			     bool is_split)
 {
-	int error = table_cache_is_changing(entry->uuid) ? -EBUSY : check_idle(entry->name);
+	int error = change_note_exists(entry->uuid) ? -EBUSY : check_idle(entry->name);
 
 	return error || !is_split ? error : check_idle(names->user);
 }
@@ -54,7 +54,7 @@ int reload_with_locks(const struct device_entry *entry, reload_function *functio
 	int write_lock;
 
 	/* A change of legs must find the locks free for its second half, for which writes wait. */
-	if (error || table_cache_is_changing(entry->uuid))
+	if (error || change_note_exists(entry->uuid))
 		return error ? error : -EBUSY;
 	top_lock = device_lock_open(names.user);
 	if (top_lock < 0)

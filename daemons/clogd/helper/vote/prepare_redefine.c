@@ -8,21 +8,22 @@
 #include <unistd.h>
 
 #include "cluster/state/label/label_verdict.h"
+#include "daemons/clogd/helper/labelled/members.h"
 #include "daemons/clogd/helper/probe/legs_probe.h"
-#include "daemons/clogd/helper/stack/legs_child_members.h"
-#include "daemons/clogd/helper/stack/legs_child_request.h"
+#include "daemons/clogd/helper/stack/find.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/disks/block_tree.h"
 #include "daemons/shared/disks/disk_name.h"
+#include "daemons/shared/disks/leg_disk.h"
 #include "daemons/shared/disks/queue_limits.h"
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/dm/dm_table.h"
+#include "daemons/shared/files/change_note.h"
 #include "daemons/shared/files/legs_file.h"
 #include "daemons/shared/files/name_claim.h"
-#include "daemons/shared/files/next_table.h"
-#include "daemons/shared/files/table_cache.h"
 #include "daemons/shared/labels/label_member.h"
 #include "daemons/shared/paths.h"
+#include "daemons/shared/tables/next_table.h"
 #include "daemons/shared/tasks/redefine_text.h"
 
 #define POLL_MS 50
@@ -359,7 +360,7 @@ static int render(const struct preparation *preparation, struct next_table *next
 
 	if (error)
 		return error;
-	legs_child_add_spares(&line);
+	mirror_line_add_spares(&line);
 	line.spare_count = 0;
 	for (uint8_t place = 0; place < shape->count; place++) {
 		legs[place] = is_new(preparation, place)
@@ -450,7 +451,7 @@ static bool prepare(const struct prepare_request *request, struct vote *vote, bo
 	if (preparation.text.redefinition.shape.devices_id == search.configured_id &&
 	    !name_claim_check(PROCESS_RUN_DIR, request->uuid, preparation.text.claim))
 		return vote_refuse(vote, REDEFINE_IS_CLAIMED " there");
-	error = legs_child_find(&search, &preparation.mirror);
+	error = find_mirror(&search, &preparation.mirror);
 	if (error == DEVICE_GONE)
 		return only_checks || vote_refuse(vote, "the mirror has been stopped there");
 	if (error)
@@ -476,12 +477,12 @@ bool prepare_await_table(const struct prepare_request *request, struct vote *vot
 	struct next_table next;
 
 	(void)vote;
-	while (table_cache_is_changing(request->uuid))
+	while (change_note_exists(request->uuid))
 		clock_pause_ms(POLL_MS);
 	if (redefine_text_decode(request->json, &text) &&
 	    next_table_load(request->uuid, text.redefinition.shape.devices_id, &next) &&
 	    next_table_agreed_sectors(&request->record->disks, &next))
-		legs_child_detach_former(&next);
+		members_detach_former(&next);
 	return true;
 }
 

@@ -5,7 +5,7 @@
 
 #include "daemons/clogd/helper/vote/prepare_request.h"
 
-/* Finds and checks the disks, and stages the next table (daemons/shared/files/next_table.h). It loads and suspends nothing. */
+/* Finds and checks the disks, and stages the next table (daemons/shared/tables/next_table.h). It loads and suspends nothing. */
 prepare_function prepare_redefine;
 prepare_function prepare_check_disks;
 prepare_function prepare_await_table;

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "common/device_gone.h"
-#include "daemons/clogd/helper/stack/device_child.h"
+#include "daemons/clogd/helper/stack/device_actions.h"
 #include "daemons/clogd/helper/stack/reload.h"
 #include "daemons/shared/client/json_read.h"
 #include "daemons/shared/clock.h"
@@ -41,7 +41,7 @@ static bool set_module(const struct device_entry *entry, bool is_used, struct vo
 	int error = -EBUSY;
 
 	(void)alarm(0);
-	device_child_protect();
+	device_actions_protect();
 	for (int i = 0; i < TRIES && error == -EBUSY; i++) {
 		clock_pause_ms(i ? PAUSE_MS : 0);
 		error = reload_with_kernel_log(entry, is_used ? "clogd" : "userspace");

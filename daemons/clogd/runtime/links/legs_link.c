@@ -15,7 +15,7 @@
 #include "daemons/clogd/runtime/links/repairs.h"
 #include "daemons/clogd/runtime/links/saved_link.h"
 #include "daemons/clogd/runtime/loop/runtime_state.h"
-#include "daemons/shared/files/next_table.h"
+#include "daemons/shared/tables/next_table.h"
 
 /* --- ports --- */
 

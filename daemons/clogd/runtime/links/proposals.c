@@ -10,8 +10,8 @@
 #include "daemons/clogd/process/process.h"
 #include "daemons/clogd/runtime/links/commands_link.h"
 #include "daemons/clogd/runtime/loop/runtime_state.h"
-#include "daemons/shared/files/next_table.h"
 #include "daemons/shared/files/proposal_line.h"
+#include "daemons/shared/tables/next_table.h"
 
 /* --- verbs --- */
 

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The two halves of a change of legs (HELPER_CHANGE and HELPER_USE). Each observes the mirror's devices, and applies the steps that
+ * cluster/state/stack/stack.h chooses. They return 0 or a negative errno.
+ */
+#ifndef CLOGD_DAEMONS_CHANGE_H
+#define CLOGD_DAEMONS_CHANGE_H
+
+#include "daemons/clogd/helper/mirror/legs_mirror.h"
+
+int change_prepare(const struct legs_request *request, uint32_t *ready_id);
+int change_resume(const struct legs_request *request);
+
+#endif
