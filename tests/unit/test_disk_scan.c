@@ -248,6 +248,45 @@ static void a_disk_that_is_gone_is_named_as_it_was_seen(void **state)
 			    "/dev/vdb, serial.x");
 }
 
+static void publish(uint32_t devices_id)
+{
+	const struct disk_set set = {.shape = {devices_id, .count = 2, .size_sectors = 8},
+				     .generation = 1};
+	struct bytes_buffer buffer = {0};
+
+	disk_set_save(&set, 3, &buffer);
+	assert_int_equal(disk_set_file_publish("m", buffer.data, buffer.size), 0);
+	bytes_free(&buffer);
+}
+
+static uint32_t former_id(void)
+{
+	struct disk_set set;
+	uint32_t node;
+	uint32_t devices_id =
+		disk_set_file_load_former("m", &set, &node) ? set.shape.devices_id : 0;
+
+	disk_set_free(&set);
+	return devices_id;
+}
+
+static void the_former_set_outlasts_the_daemon(void **state)
+{
+	(void)state;
+	publish(5);
+	assert_int_equal(former_id(), 0);
+	publish(6);
+	publish(6);
+	assert_int_equal(former_id(), 5);
+	disk_set_file_withdraw_all();
+	publish(6);
+	assert_int_equal(former_id(), 5);
+	publish(7);
+	assert_int_equal(former_id(), 6);
+	disk_set_file_forget_former("m");
+	assert_int_equal(former_id(), 0);
+}
+
 static void a_set_is_read_only_as_it_was_written(void **state)
 {
 	struct disk_set_id id = {.node = 2, .id = "naa." WWN};
@@ -306,6 +345,7 @@ int main(void)
 		WITH_FILES(a_wwid_is_known_in_all_its_spellings),
 		WITH_FILES(a_disk_that_is_gone_is_named_as_it_was_seen),
 		WITH_FILES(a_set_is_read_only_as_it_was_written),
+		WITH_FILES(the_former_set_outlasts_the_daemon),
 		WITH_FILES(paths_belong_to_one_device_set_number),
 	};
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemons/clogd/helper/labelled/from_record.h"
 #include "daemons/clogd/helper/labelled/leg_labels.h"
 #include "daemons/clogd/helper/labelled/members.h"
 #include "daemons/clogd/helper/legs/identify.h"
@@ -267,9 +268,10 @@ bool members_attach(const char *uuid, const struct disk_set *set, const struct d
 	return false;
 }
 
-void members_detach_former(const struct next_table *next)
+int from_record_describe(const struct legs_request *request, struct legs_mirror *mirror)
 {
-	(void)next;
+	(void)request, (void)mirror;
+	return -EMEDIUMTYPE;
 }
 
 int members_plan_repair(const char *uuid, const struct own_record *own, struct auto_repair *repair)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "daemons/clogd/helper/labelled/leg_labels.h"
+#include "daemons/clogd/helper/labelled/members.h"
 #include "daemons/clogd/helper/legs/fit.h"
 #include "daemons/clogd/helper/legs/identify.h"
 #include "daemons/clogd/helper/legs/look.h"
@@ -109,6 +110,11 @@ uint16_t known_disks_take(const char *uuid, struct known_disks *disks,
 {
 	(void)uuid, (void)disks, (void)findings;
 	return 0;
+}
+
+void members_detach_former(const struct own_record *record)
+{
+	(void)record;
 }
 
 bool multipath_holds_io_of(const char *device)

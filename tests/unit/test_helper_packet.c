@@ -17,10 +17,10 @@ static const struct legs_entry entry = {
 	.layout = {.devices_id = 7, .count = 1, .complete = 1, .places = {1}},
 };
 
-static void save_record(struct own_records *records)
+static void save_disks(struct own_records *records, uint32_t devices_id)
 {
 	struct disk_set_id ids[] = {{0, 1, "naa.1"}, {1, 2, "naa.2"}};
-	const struct disk_set set = {.shape = {5, .count = 2, .size_sectors = 2048},
+	const struct disk_set set = {.shape = {devices_id, .count = 2, .size_sectors = 2048},
 				     .generation = 1,
 				     .ids = ids,
 				     .id_count = ARRAY_SIZE(ids)};
@@ -30,7 +30,14 @@ static void save_record(struct own_records *records)
 	assert_true(own_records_take(records,
 				     &(struct saved){SAVED_DISK_SET, UUID, .bytes = buffer.data,
 						     .size = buffer.size}));
-	bytes_reset(&buffer);
+	bytes_free(&buffer);
+}
+
+static void save_record(struct own_records *records)
+{
+	struct bytes_buffer buffer = {0};
+
+	save_disks(records, 5);
 	legs_entry_encode(&entry, &buffer);
 	assert_true(
 		own_records_take(records, &(struct saved){SAVED_LEGS, UUID, .bytes = buffer.data,
@@ -99,11 +106,28 @@ static void what_is_removed_or_damaged_is_not_known(void **state)
 	assert_int_equal(records.map.count, 0);
 }
 
+static void the_former_disks_are_those_before_the_last_new_number(void **state)
+{
+	struct own_records records = {0};
+	const struct disk_list *former;
+
+	(void)state;
+	save_disks(&records, 5);
+	former = &own_records_find(&records, UUID)->former_disks;
+	assert_int_equal(former->shape.devices_id, 0);
+	save_disks(&records, 6);
+	save_disks(&records, 6);
+	assert_int_equal(former->shape.devices_id, 5);
+	assert_string_equal(former->ids[1], "naa.2");
+	own_records_free(&records);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_request_arrives_with_all_that_it_points_to),
 		cmocka_unit_test(a_request_without_names_has_an_empty_list),
+		cmocka_unit_test(the_former_disks_are_those_before_the_last_new_number),
 		cmocka_unit_test(what_is_removed_or_damaged_is_not_known),
 	};
 

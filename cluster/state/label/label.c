@@ -33,6 +33,23 @@ bool label_is_on_disks(const struct disk_set *disks)
 	return label_is_id(disk_set_id_at(disks, 0, LABEL_ID_PREFIX));
 }
 
+void label_list_disks(const struct disk_set *set, struct disk_list *list)
+{
+	*list = (struct disk_list){.shape = set->shape};
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		(void)snprintf(list->ids[place], DISK_ID_SIZE, "%s",
+			       disk_set_id_at(set, place, LABEL_ID_PREFIX));
+}
+
+bool label_is_on_all_disks(const struct disk_list *list)
+{
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (mirror_shape_places(&list->shape) & PLACE_BIT(place) &&
+		    !label_is_id(list->ids[place]))
+			return false;
+	return list->shape.devices_id;
+}
+
 void label_make_stand_in(const char *uuid, char id[DISK_ID_SIZE])
 {
 	(void)snprintf(id, DISK_ID_SIZE, STAND_IN_PREFIX "%016" PRIx64 LABEL_LOG_SUFFIX,

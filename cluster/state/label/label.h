@@ -111,6 +111,10 @@ struct label {
 bool label_is_id(const char *id);
 /* Its first leg has such an identity. A labelled mirror that was adopted or has kept its data may have none. */
 bool label_is_on_disks(const struct disk_set *disks);
+/* Lists the disks with one identity each, which is that of the label if they have one. */
+void label_list_disks(const struct disk_set *set, struct disk_list *list);
+/* There is a list, and each of its disks has a label. */
+bool label_is_on_all_disks(const struct disk_list *list);
 /*
  * The log of a labelled mirror is on all its legs, and the place of its log device has a stand-in: the log area of a disk that
  * does not exist, which fails all I/O. Labels and live tables name it, so it is part of the format.

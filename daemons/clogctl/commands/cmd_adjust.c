@@ -143,6 +143,20 @@ static bool put_spares(struct redefine *redefine, const struct wanted *wanted)
 	return true;
 }
 
+/* A labelled mirror gets them from its labels at each start. */
+static bool put_switches(struct redefine *redefine, struct mirror_switches wanted)
+{
+	struct mirror_switches *planned = &redefine->plan.switches;
+
+	if (!redefine->mirror.is_from_record)
+		*planned = wanted;
+	return (wanted.block_on_error <= planned->block_on_error &&
+		wanted.integrated_flush <= planned->integrated_flush) ||
+	       redefine_plan_refuse(&redefine->plan,
+				    "a labelled mirror cannot be given --block-on-error or "
+				    "--integrated-flush: leave these out");
+}
+
 /* Under the present number, a name that leads to another disk or to none is no wish for a change. */
 static int make_plan(struct redefine *redefine)
 {
@@ -153,8 +167,8 @@ static int make_plan(struct redefine *redefine)
 			  has_log(redefine, wanted) == present->has_log;
 	uint64_t sectors = wanted->size_sectors;
 
-	redefine->plan.switches = wanted->switches;
-	if ((!keeps_legs && !put_legs_and_log(redefine, wanted)) || !put_spares(redefine, wanted))
+	if (!put_switches(redefine, wanted->switches) ||
+	    (!keeps_legs && !put_legs_and_log(redefine, wanted)) || !put_spares(redefine, wanted))
 		return CTL_ATTENTION;
 	if (sectors == SIZE_OF_LEGS)
 		sectors = redefine_largest_size(redefine);
@@ -284,8 +298,8 @@ const struct command adjust_command = {
 		"  --devices-id NUMBER the device-set number after a change, unless the mirror\n"
 		"                      has had it; by default the next one. If it is the present\n"
 		"                      number, the legs and the log device stay as they are\n"
-		"  --block-on-error    as for 'table'\n"
-		"  --integrated-flush  as for 'table'\n"
+		"  --block-on-error    as for 'table'; not for a labelled mirror\n"
+		"  --integrated-flush  as for 'table'; not for a labelled mirror\n"
 		"  --force             overwrite a new disk whatever is on it\n"
 		"  --timeout SECONDS   how long to wait for the other nodes at each step;\n"
 		"                      default 30\n"

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What this node knows of the disks of a mirror that is active here: the daemon's status, and the administrator's table. */
+/* What this node knows of the disks of a mirror that is active here: the daemon's status, and its record or table. */
 #ifndef CLOGD_CLOGCTL_DEFINED_MIRROR_H
 #define CLOGD_CLOGCTL_DEFINED_MIRROR_H
 
 #include "daemons/clogctl/cli/command.h"
 #include "daemons/shared/disks/disk_scan.h"
 #include "daemons/shared/dm/legs_plan.h"
-#include "daemons/shared/tables/next_table.h"
+#include "daemons/shared/files/disk_set_file.h"
 
 /* It must not be copied: `line` points into itself. */
 struct defined_mirror {
@@ -17,7 +17,9 @@ struct defined_mirror {
 	/* The rest is filled by defined_mirror_read(). */
 	char uuid[ULOG_UUID_SIZE]; /* as it is, where the status has it printable */
 	struct legs_names names;
-	struct mirror_line line;
+	bool is_from_record; /* it is labelled, and so are all its disks */
+	struct mirror_line
+		line; /* the administrator's table; the live one if it is from the record */
 	struct mirror_shape
 		shape; /* the size is the agreed one, which the table may not have yet */
 	struct disk_set set;
@@ -25,7 +27,12 @@ struct defined_mirror {
 	struct disk_devices disks;
 	struct disk_paths paths;
 	/* The redefinition that has given the mirror its number; `base_id` 0: this node knows of none. */
-	struct next_table last;
+	struct {
+		uint32_t base_id;
+		uint8_t sources[DISK_PLACES]; /* as in struct redefinition */
+		struct disk_devices
+			disks; /* that the mirror had before; of a labelled one only the identity */
+	} last;
 };
 
 /*
@@ -38,9 +45,6 @@ int defined_mirror_ask(const struct command *command, const char *word, uint64_t
 int defined_mirror_read(struct defined_mirror *mirror);
 void defined_mirror_free(struct defined_mirror *mirror);
 
-/* The devices and the names that the mirror had before `last`. */
-void defined_mirror_former(const struct defined_mirror *mirror, struct disk_devices *disks,
-			   struct disk_paths *paths);
 /* The place to which `last` has brought the disk of this name, or -1. */
 int defined_mirror_got(const struct defined_mirror *mirror, const char *path);
 /* Whether `last` has removed the disk that had this place. */

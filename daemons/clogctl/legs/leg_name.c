@@ -308,7 +308,6 @@ int leg_name_find(const struct command *command, const char *log, const char *wo
 
 bool leg_name_has_left(const struct defined_mirror *mirror, const char *word)
 {
-	struct disk_devices disks;
 	struct disk_paths paths;
 	uint32_t number;
 	uint16_t places;
@@ -317,7 +316,7 @@ bool leg_name_has_left(const struct defined_mirror *mirror, const char *word)
 		return number <= LEGS_MAX &&
 		       defined_mirror_lost(mirror, number == LEG_NAME_LOG ? LEGS_LOG_PLACE
 									  : (uint8_t)(number - 1));
-	defined_mirror_former(mirror, &disks, &paths);
-	places = find_places(&disks, &paths, word);
+	disk_set_file_load_paths(mirror->uuid, mirror->last.base_id, &paths);
+	places = find_places(&mirror->last.disks, &paths, word);
 	return places && defined_mirror_lost(mirror, (uint8_t)__builtin_ctz(places));
 }

@@ -94,7 +94,8 @@ static bool brought_one_disk(const struct defined_mirror *mirror)
 static bool has_just_left(const struct defined_mirror *mirror, const char *id, const char *word)
 {
 	for (uint8_t place = 0; place < LEGS_MAX && mirror->last.base_id; place++)
-		if (strcmp(mirror->last.leaving[place], id) == 0)
+		if (strcmp(mirror->last.disks.list.ids[place], id) == 0 &&
+		    defined_mirror_lost(mirror, place))
 			return leg_name_place(mirror, word) < 0 || leg_name_has_left(mirror, word);
 	return false;
 }
@@ -154,8 +155,6 @@ static bool is_removed(struct redefine *redefine)
 {
 	const struct leg_request *request = redefine->request;
 	const struct defined_mirror *mirror = &redefine->mirror;
-	struct disk_devices former;
-	struct disk_paths paths;
 	struct label label;
 	int place = leg_name_place(mirror, request->leg);
 
@@ -163,8 +162,7 @@ static bool is_removed(struct redefine *redefine)
 		return false;
 	if (place < 0 && redefine_label_relation(mirror, request->leg, &label) == RELATION_STRAY)
 		return true;
-	defined_mirror_former(mirror, &former, &paths);
-	if (former.list.shape.count <= mirror->shape.count ||
+	if (mirror->last.disks.list.shape.count <= mirror->shape.count ||
 	    (redefine->has_leg_number && mirror->last.base_id != redefine->first_id))
 		return false;
 	return leg_name_has_left(mirror, request->leg) && take_last(redefine, -1);

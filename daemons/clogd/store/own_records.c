@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "cluster/state/label/label.h"
 #include "common/memory.h"
 
 struct item {
@@ -37,6 +38,17 @@ static void drop_if_empty(struct own_records *records, const struct item *item)
 		free_item(uuidmap_remove(&records->map, item->uuid));
 }
 
+static bool take_disks(struct own_record *record, const struct saved *saved)
+{
+	struct disk_set former = record->disks;
+	bool is_intact = disk_set_load(saved->bytes, saved->size, &record->disks, &record->node);
+
+	if (former.shape.devices_id != record->disks.shape.devices_id)
+		label_list_disks(&former, &record->former_disks);
+	disk_set_free(&former);
+	return is_intact;
+}
+
 bool own_records_take(struct own_records *records, const struct saved *saved)
 {
 	struct item *item = need_item(records, saved->uuid);
@@ -49,11 +61,19 @@ bool own_records_take(struct own_records *records, const struct saved *saved)
 			record->entry = (struct legs_entry){0};
 	} else {
 		assert(saved->kind == SAVED_DISK_SET);
-		disk_set_free(&record->disks);
-		is_intact = disk_set_load(saved->bytes, saved->size, &record->disks, &record->node);
+		is_intact = take_disks(record, saved);
 	}
 	drop_if_empty(records, item);
 	return is_intact;
+}
+
+void own_records_recall_former(struct own_records *records, const char *uuid,
+			       const struct disk_set *former)
+{
+	struct item *item = uuidmap_find(&records->map, uuid);
+
+	if (item)
+		label_list_disks(former, &item->record.former_disks);
 }
 
 void own_records_prefer(struct own_records *records, const char *uuid, int place)

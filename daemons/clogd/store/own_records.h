@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The records of mirrors as the engine has last had them saved, or as they were recalled. Requests to the helper process carry a
- * copy, so a change of legs depends on no file. For the loop's thread only.
+ * copy. For the loop's thread only.
  */
 #ifndef CLOGD_DAEMONS_OWN_RECORDS_H
 #define CLOGD_DAEMONS_OWN_RECORDS_H
@@ -13,8 +13,9 @@
 /* All zero: nothing is known. */
 struct own_record {
 	struct legs_entry entry;
-	struct disk_set disks; /* device-set number 0: none is known */
-	uint32_t node;         /* for which `disks` was saved */
+	struct disk_set disks;         /* device-set number 0: none is known */
+	uint32_t node;                 /* for which `disks` was saved */
+	struct disk_list former_disks; /* before the device-set number last changed */
 	bool has_preferred;
 	uint8_t preferred; /* the place of the leg that this node is to read instead of the first */
 };
@@ -26,6 +27,9 @@ struct own_records {
 
 /* Takes a SAVED_LEGS or a SAVED_DISK_SET. One that is empty or damaged leaves that part unknown, and returns false. */
 bool own_records_take(struct own_records *records, const struct saved *saved);
+/* For a daemon that starts, after the disk set. */
+void own_records_recall_former(struct own_records *records, const char *uuid,
+			       const struct disk_set *former);
 /* `place` -1: none. */
 void own_records_prefer(struct own_records *records, const char *uuid, int place);
 /* Never NULL. Valid until the next change of that mirror's record. */

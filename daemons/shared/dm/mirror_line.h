@@ -19,6 +19,7 @@
 #define MIRROR_LINE_SIZE  2048 /* with NUL; what does not fit is refused */
 #define MIRROR_LINE_WORDS 64
 #define MIRROR_LEGS_MAX   9
+#define MIRROR_NO_DEVICE  "0:0" /* in the place of an absent disk; the kernel refuses it */
 
 struct mirror_leg {
 	const char *device; /* MAJOR:MINOR */

@@ -9,17 +9,43 @@
 #include "daemons/shared/files/legs_file.h"
 #include "daemons/shared/files/mirror_file.h"
 
-#define SET_ENDING  ".set"
-#define SEEN_ENDING ".names"
-#define ENDING_SIZE 24
+#define SET_ENDING    ".set"
+#define FORMER_ENDING ".former"
+#define SEEN_ENDING   ".names"
+#define ENDING_SIZE   24
 
 static_assert(1 + 4 + DISK_SET_BYTES_MAX <= LEGS_FILE_BYTES_MAX, "a set fits into a saved file");
 static_assert(sizeof(struct seen_disks) <= LEGS_FILE_BYTES_MAX, "so do the disks' names");
 
+static bool load_set(const char *uuid, const char *ending, struct disk_set *set, uint32_t *node)
+{
+	uint8_t bytes[LEGS_FILE_BYTES_MAX];
+	size_t size = mirror_file_read(uuid, ending, bytes, sizeof(bytes));
+
+	return disk_set_load(bytes, size, set, node);
+}
+
+static bool changes_number(const char *uuid, const void *bytes, size_t size)
+{
+	struct disk_set published;
+	struct disk_set next = {0};
+	uint32_t node;
+	bool changes = load_set(uuid, SET_ENDING, &published, &node) &&
+		       disk_set_load(bytes, size, &next, &node) &&
+		       next.shape.devices_id != published.shape.devices_id;
+
+	disk_set_free(&published);
+	disk_set_free(&next);
+	return changes;
+}
+
 int disk_set_file_publish(const char *uuid, const void *bytes, size_t size)
 {
-	int error = mirror_file_write(uuid, SET_ENDING, bytes, size);
+	int error;
 
+	if (changes_number(uuid, bytes, size))
+		(void)mirror_file_link(uuid, SET_ENDING, FORMER_ENDING);
+	error = mirror_file_write(uuid, SET_ENDING, bytes, size);
 	if (error)
 		mirror_file_remove(uuid, SET_ENDING);
 	return error;
@@ -32,10 +58,17 @@ void disk_set_file_withdraw_all(void)
 
 bool disk_set_file_load(const char *uuid, struct disk_set *set, uint32_t *node)
 {
-	uint8_t bytes[LEGS_FILE_BYTES_MAX];
-	size_t size = mirror_file_read(uuid, SET_ENDING, bytes, sizeof(bytes));
+	return load_set(uuid, SET_ENDING, set, node);
+}
 
-	return disk_set_load(bytes, size, set, node);
+bool disk_set_file_load_former(const char *uuid, struct disk_set *set, uint32_t *node)
+{
+	return load_set(uuid, FORMER_ENDING, set, node);
+}
+
+void disk_set_file_forget_former(const char *uuid)
+{
+	mirror_file_remove(uuid, FORMER_ENDING);
 }
 
 /* A file for each number: a table that is only printed must not rename the disks of the one that is in use. */

@@ -11,12 +11,15 @@
 
 /* --- the cluster's disk set, with the id of this node --- */
 
-/* 0, or a negative errno: then the former set is withdrawn. */
+/* 0, or a negative errno: then no set is published. */
 int disk_set_file_publish(const char *uuid, const void *bytes, size_t size);
 /* For a daemon that starts: what an earlier one has published does not hold unless it was saved. */
 void disk_set_file_withdraw_all(void);
 /* False, with an empty set: none is known. Else the caller frees it. */
 bool disk_set_file_load(const char *uuid, struct disk_set *set, uint32_t *node);
+/* The same for the set that was published before the device-set number last changed. It outlasts the daemon. */
+bool disk_set_file_load_former(const char *uuid, struct disk_set *set, uint32_t *node);
+void disk_set_file_forget_former(const char *uuid);
 
 /* --- the names that the administrator gave for the disks of a device-set number --- */
 

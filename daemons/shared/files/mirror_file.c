@@ -2,6 +2,7 @@
 #include "daemons/shared/files/mirror_file.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -46,6 +47,17 @@ size_t mirror_file_read(const char *uuid, const char *ending, void *bytes, size_
 	size = fread(bytes, 1, capacity, file);
 	(void)fclose(file);
 	return size;
+}
+
+int mirror_file_link(const char *uuid, const char *ending, const char *new_ending)
+{
+	char path[PATH_SIZE];
+	char new_path[PATH_SIZE];
+
+	path_of(uuid, ending, path);
+	path_of(uuid, new_ending, new_path);
+	(void)unlink(new_path);
+	return link(path, new_path) ? -errno : 0;
 }
 
 void mirror_file_remove(const char *uuid, const char *ending)

@@ -16,6 +16,8 @@ void mirror_file_touch(const char *uuid, const char *ending);
 /* Returns the number of bytes; 0 if there is no such file. */
 size_t mirror_file_read(const char *uuid, const char *ending, void *bytes, size_t capacity);
 bool mirror_file_exists(const char *uuid, const char *ending);
+/* Gives the file a second name, in place of any file that has it. That needs no room either. 0 or a negative errno. */
+int mirror_file_link(const char *uuid, const char *ending, const char *new_ending);
 void mirror_file_remove(const char *uuid, const char *ending);
 
 /* For the files of all mirrors. */

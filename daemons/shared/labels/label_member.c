@@ -38,11 +38,10 @@ static bool make_name(const char *mirror, const char *id, char name[DEVICE_NAME_
 }
 
 /* -ENXIO: there is no device with that identity. */
-static int find_device(const char *id, char name[DEVICE_NAME_SIZE])
+static int ask_device(const char *id, char name[DEVICE_NAME_SIZE], struct dm_info *info)
 {
 	char uuid[DISK_ID_DM_UUID_SIZE];
 	struct dm_task *task;
-	struct dm_info info;
 	int error = -ENOMEM;
 
 	if (!label_is_id(id))
@@ -51,12 +50,41 @@ static int find_device(const char *id, char name[DEVICE_NAME_SIZE])
 	task = dm_task_create(DM_DEVICE_INFO);
 	if (task && dm_task_set_uuid(task, uuid))
 		error = dm_call_run(task);
-	if (!error && !(dm_task_get_info(task, &info) && info.exists))
+	if (!error && !(dm_task_get_info(task, info) && info->exists))
 		error = -ENXIO;
 	if (!error)
 		(void)snprintf(name, DEVICE_NAME_SIZE, "%s", dm_task_get_name(task));
 	dm_call_free(task);
 	return error;
+}
+
+static int find_device(const char *id, char name[DEVICE_NAME_SIZE])
+{
+	struct dm_info info;
+
+	return ask_device(id, name, &info);
+}
+
+int label_member_find_devices(const struct disk_list *list, struct disk_devices *devices)
+{
+	*devices = (struct disk_devices){.list.shape = list->shape};
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		char name[DEVICE_NAME_SIZE];
+		struct dm_info info;
+		int error = ask_device(list->ids[place], name, &info);
+
+		if (error && error != -ENXIO)
+			return error;
+		if (error || !info.live_table) {
+			devices->list.absent |=
+				mirror_shape_places(&list->shape) & PLACE_BIT(place);
+			continue;
+		}
+		memcpy(devices->list.ids[place], list->ids[place], DISK_ID_SIZE);
+		(void)snprintf(devices->numbers[place], DISK_NUMBER_SIZE, "%u:%u", info.major,
+			       info.minor);
+	}
+	return 0;
 }
 
 /* --- devices --- */

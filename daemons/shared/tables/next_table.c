@@ -13,7 +13,6 @@
 /* Holds the size of the next table once the live table has had it. */
 #define GROWN_ENDING ".grown"
 #define ENDING_SIZE  24
-#define NO_DEVICE    "0:0"
 #define VERSION      1
 
 /* --- the file --- */
@@ -83,7 +82,9 @@ int next_table_adopt(const char *uuid, uint64_t serial)
 	struct next_table next;
 	int error;
 
-	if (!load(uuid, name_staged(serial, ending), &next))
+	if (!mirror_file_exists(uuid, name_staged(serial, ending)))
+		return -ENOENT;
+	if (!load(uuid, ending, &next))
 		return -ENODATA;
 	for (size_t place = 0; place < DISK_PLACES; place++)
 		paths[place] = next.paths.paths[place];
@@ -149,12 +150,13 @@ static int render_without_devices(const struct mirror_shape *shape, const char *
 		if (strcmp(line.legs[i].offset, "0") != 0)
 			return -ENODATA;
 	for (size_t i = 0; i < LEGS_MAX; i++) {
-		legs[i] = (struct mirror_leg){.device = NO_DEVICE, .offset = "0"};
-		line.spares[i] = NO_DEVICE;
+		legs[i] = (struct mirror_leg){.device = MIRROR_NO_DEVICE, .offset = "0"};
+		line.spares[i] = MIRROR_NO_DEVICE;
 	}
 	line.spare_count = shape->spares;
 	line.first_leg = 0;
-	mirror_line_set_log(&line, shape->has_log ? NO_DEVICE : NULL, mirror_line_switches(&line));
+	mirror_line_set_log(&line, shape->has_log ? MIRROR_NO_DEVICE : NULL,
+			    mirror_line_switches(&line));
 	return mirror_line_render(&line, shape->devices_id, false, legs,
 				  shape->count - shape->spares, parameters);
 }

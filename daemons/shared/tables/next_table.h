@@ -26,7 +26,7 @@ struct next_table {
 
 /*
  * The helper of a cancelled proposal may end after that of a later one. So a helper only stages its table, and the daemon
- * adopts that unless it has started a later helper, and discards it in any case. 0 or a negative errno.
+ * adopts that unless it has started a later helper, and discards it in any case. 0 or a negative errno; -ENOENT: none is staged.
  */
 int next_table_stage(const char *uuid, uint64_t serial, const struct next_table *next);
 int next_table_adopt(const char *uuid, uint64_t serial);

@@ -111,6 +111,13 @@ class LabelledMirror(ClusterMirror):
         for stripe in self.written:
             stripe.verify(node)
 
+    def assert_runs_from_record(self) -> None:
+        """The code for an administrator's table leaves these files behind."""
+        for node in self.nodes:
+            found = [name for name in node.run("ls /run/clogd/legs").out.split()
+                     if name.partition(".")[2] in ("", "disks", "next")]
+            assert not found, f"{node.name} has {found}"
+
     def assert_same_data(self, offset: int = MB + DATA_OFFSET, disks: Sequence[str] = LEGS) -> None:
         size = self.nodes[0].clogctl("examine", "--json")["mirrors"][0]["size"]
         first, second = (image_of(self.lab, disk)[offset:offset + size] for disk in disks)

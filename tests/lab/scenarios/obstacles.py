@@ -23,6 +23,7 @@ def create(lab: Lab) -> LabelledMirror:
 def end_well(mirror: LabelledMirror) -> None:
     mend_leg(mirror.lab, "leg0")
     mirror.wait_complete()
+    mirror.assert_runs_from_record()
     mirror.down()
     assert_only_disks(mirror.lab)
     mirror.assert_same_data()

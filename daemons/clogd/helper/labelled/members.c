@@ -36,11 +36,17 @@ bool members_attach(const char *uuid, const struct disk_set *set, const struct d
 	return has_attached;
 }
 
-void members_detach_former(const struct next_table *next)
+void members_detach_former(const struct own_record *record)
 {
-	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		if (label_is_id(next->leaving[place]))
-			(void)label_member_detach(next->leaving[place]);
+	/* A daemon that has died between two saves may have to go on with the former disks. */
+	if (record->entry.configured_id != record->disks.shape.devices_id)
+		return;
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		const char *id = record->former_disks.ids[place];
+
+		if (label_is_id(id) && disk_set_place_of(&record->disks, id) < 0)
+			(void)label_member_detach(id);
+	}
 }
 
 /* --- changes that are due --- */

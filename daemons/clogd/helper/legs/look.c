@@ -10,6 +10,7 @@
 #include "common/text_append.h"
 #include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/helper/labelled/leg_labels.h"
+#include "daemons/clogd/helper/labelled/members.h"
 #include "daemons/clogd/helper/legs/fit.h"
 #include "daemons/clogd/helper/legs/identify.h"
 #include "daemons/clogd/helper/probe/leg_errors.h"
@@ -118,6 +119,7 @@ static struct legs_probe probe_of_leg(const struct legs_mirror *mirror,
 		.offset_sectors = strtoull(leg->offset, NULL, 10),
 		.length_sectors = mirror->table.length_sectors,
 		.is_unused = is_unused,
+		.has_label = label_is_id(mirror->disks.list.ids[place]),
 		.is_spare = find_spares(mirror) & (1U << place),
 		.digest = is_stranger ? 0 : disks->known[place].digest,
 		.leg_offset_sectors = strtoull(mirror->live.legs[0].offset, NULL, 10),
@@ -194,8 +196,13 @@ int look_at_disks(const struct legs_request *request, struct helper_legs *answer
 	if (abandoned_check(&mirror.names))
 		return HELPER_ABANDONED;
 	mirror.is_suspended = dm_table_state(mirror.name, &state) == 0 && state.suspended;
+	if (mirror.live.devices_id == request->layout.devices_id)
+		members_detach_former(&request->record);
 	places = find_places(request, &mirror);
-	known_disks_find(request->uuid, mirror.names.user, &mirror.configured, &places, &disks);
+	disks = (struct known_disks){.count = mirror.configured.leg_count};
+	if (!mirror.is_from_record)
+		known_disks_find(request->uuid, mirror.names.user, &mirror.configured, &places,
+				 &disks);
 	/* Before the probes, or a leg that fails in between would seem to work again. A later error causes another look. */
 	sight->errors = read_errors(request, &mirror, &sight->read_errors);
 	probe_disks(request, &mirror, &disks, places.live | places.agreed, findings);
@@ -221,7 +228,9 @@ int look_at_disks(const struct legs_request *request, struct helper_legs *answer
 	sight->spares = (uint8_t)mirror.configured.spare_count;
 	sight->failing = failing;
 	sight->silent = silent & (uint16_t)~displaced;
-	sight->replaced = known_disks_take(request->uuid, &disks, findings) | labels.replaced;
+	sight->replaced = labels.replaced;
+	if (!mirror.is_from_record)
+		sight->replaced |= known_disks_take(request->uuid, &disks, findings);
 	sight->changed = labels.changed;
 	sight->is_changing = to_reload || change_note_exists(request->uuid) ||
 			     needs_other_tables(request, &mirror, failing & places.live);

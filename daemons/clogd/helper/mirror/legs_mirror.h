@@ -31,25 +31,27 @@ struct legs_mirror {
 	const char *name;  /* of the device that is the mirror: names.user or names.write */
 	struct dm_table table;
 	struct mirror_line live;
-	struct dm_table configured_table;
-	/* The administrator's table, with the devices of `disks`. Its legs end with the spares. */
+
+	bool is_from_record; /* the rest comes from labelled/from_record.h; otherwise from tables/from_table.h */
+	/* The table with all disks, and their devices in `disks`. Its legs end with the spares. */
 	struct mirror_line configured;
 	struct disk_devices disks; /* those that this node would use now */
-
-	/* next_table_wanted_sectors() of the last redefinition; 0: there was none. */
-	uint64_t redefined_sectors;
-	bool has_former_log; /* a redefinition has replaced or dropped the log device of the live table */
-
+	uint64_t
+		redefined_sectors; /* the size that the nodes have agreed on; 0: that of the live table */
 	/* Masks of places, with LEGS_LOG_PLACE. */
 	uint16_t unusable;    /* the disk is absent or foreign, or the place is misdirected */
-	uint16_t foreign;     /* the device is not a disk of this mirror */
-	uint16_t doubtful;    /* the device has only taken over a name such as /dev/sdb */
 	uint16_t live_places; /* the live table has a device for them */
-	uint16_t displaced;   /* of these: that device is not the one of `disks` */
-	/* Of the live ones: that device exists, but belongs elsewhere, so writes may have missed the right disk unnoticed. */
-	uint16_t misdirected;
 	int place_of_leg
 		[MIRROR_LEGS_MAX]; /* for each leg of the live table; -1: it is a device of clogd's */
+
+	/* Only a mirror that is not from its record has these. */
+	struct dm_table configured_table; /* the administrator's */
+	bool has_former_log; /* a redefinition has replaced or dropped the log device of the live table */
+	uint16_t foreign;   /* the device is not a disk of this mirror */
+	uint16_t doubtful;  /* the device has only taken over a name such as /dev/sdb */
+	uint16_t displaced; /* of the live places: that device is not the one of `disks` */
+	/* Of these: that device exists, but belongs elsewhere, so writes may have missed the right disk unnoticed. */
+	uint16_t misdirected;
 };
 
 /* The word of the line that names the device of a place; NULL: there is no such place. The line's legs end with the spares. */

@@ -188,11 +188,17 @@ static int run_examination(const char *device, const void *request, void *result
 {
 	const struct legs_probe *probe = request;
 	struct legs_finding *finding = result;
-	int descriptor = open_uncached(device);
+	int descriptor;
 
+	*finding = first_finding(probe, true);
+	if (probe->has_label) {
+		if (probe->is_unused && is_busy(probe))
+			finding->obstacle = OBSTACLE_BUSY;
+		return 0;
+	}
+	descriptor = open_uncached(device);
 	if (descriptor < 0)
 		return descriptor;
-	*finding = first_finding(probe, true);
 	finding->obstacle = *probe->log_of ? examine_log(probe, descriptor)
 					   : examine_leg(probe, descriptor, finding);
 	return 0;

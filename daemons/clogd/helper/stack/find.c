@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/helper/stack/find.h"
 
+#include <string.h>
+
+#include "daemons/clogd/helper/labelled/from_record.h"
 #include "daemons/clogd/helper/tables/from_table.h"
 #include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/labels/device_find.h"
@@ -25,8 +28,10 @@ static enum mirror_kind find_kind(const char *uuid, const struct mirror_line *li
 
 int find_mirror(const struct legs_request *request, struct legs_mirror *mirror)
 {
-	int error = find_mirror_names(request->uuid, &mirror->names, &mirror->is_split);
+	int error;
 
+	memset(mirror, 0, sizeof(*mirror));
+	error = find_mirror_names(request->uuid, &mirror->names, &mirror->is_split);
 	if (error)
 		return error;
 	mirror->name = mirror->is_split ? mirror->names.write : mirror->names.user;
@@ -36,5 +41,7 @@ int find_mirror(const struct legs_request *request, struct legs_mirror *mirror)
 	if (error)
 		return error;
 	mirror->kind = find_kind(request->uuid, &mirror->live);
-	return from_table_describe(request, mirror);
+	error = from_record_describe(request, mirror);
+	mirror->is_from_record = error != -EMEDIUMTYPE;
+	return mirror->is_from_record ? error : from_table_describe(request, mirror);
 }

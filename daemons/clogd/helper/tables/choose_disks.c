@@ -7,8 +7,6 @@
 #include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/tables/table_cache.h"
 
-#define NO_DEVICE "0:0"
-
 struct choosing {
 	const struct disk_roots *roots;
 	struct legs_mirror *mirror;
@@ -196,7 +194,7 @@ static bool rename_places(struct choosing *choosing, uint16_t places)
 		if (!(places & PLACE_BIT(place)) ||
 		    strcmp(number, choosing->former.numbers[place]) == 0)
 			continue;
-		name_device(&mirror->configured, place, *number ? number : NO_DEVICE);
+		name_device(&mirror->configured, place, *number ? number : MIRROR_NO_DEVICE);
 		has_changed = true;
 	}
 	return has_changed;

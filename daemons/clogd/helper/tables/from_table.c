@@ -52,8 +52,6 @@ static void follow_redefinition(const struct legs_request *request, struct legs_
 				 mirror->live.devices_id == next.base_live_id &&
 				 next.sources[LEGS_LOG_PLACE] != LEGS_LOG_PLACE;
 	next_table_move_disks(uuid, &next);
-	if (mirror->redefined_sectors && mirror->live.devices_id != next.base_live_id)
-		members_detach_former(&next);
 }
 
 /* A labelled mirror never shrinks. A node that was starting it while it grew has had no vote, and so has no next table. */

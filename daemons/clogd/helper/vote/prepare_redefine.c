@@ -11,6 +11,7 @@
 #include "daemons/clogd/helper/labelled/members.h"
 #include "daemons/clogd/helper/probe/legs_probe.h"
 #include "daemons/clogd/helper/stack/find.h"
+#include "daemons/clogd/helper/tables/stage.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/disks/block_tree.h"
 #include "daemons/shared/disks/disk_name.h"
@@ -23,13 +24,10 @@
 #include "daemons/shared/files/name_claim.h"
 #include "daemons/shared/labels/label_member.h"
 #include "daemons/shared/paths.h"
-#include "daemons/shared/tables/next_table.h"
 #include "daemons/shared/tasks/redefine_text.h"
 
 #define POLL_MS 50
 #define IDLE_MS 10000 /* clogd suspends a mirror itself now and then, for a moment */
-
-#define LOG_PATH_MAX 128 /* the kernel has room for 331 characters of the log's words */
 
 struct preparation {
 	const struct prepare_request *request;
@@ -37,19 +35,8 @@ struct preparation {
 	bool only_checks;
 	struct redefine_text text;
 	struct legs_mirror mirror;
-	struct disk_paths paths;   /* by the present places */
 	struct disk_devices found; /* the new disks, by their new places */
 };
-
-static bool is_new(const struct preparation *preparation, uint8_t place)
-{
-	return redefinition_new_places(&preparation->text.redefinition) & (1U << place);
-}
-
-static bool is_spare(const struct mirror_shape *shape, uint8_t place)
-{
-	return place >= shape->count - shape->spares && place != LEGS_LOG_PLACE;
-}
 
 /* --- checks --- */
 
@@ -218,7 +205,7 @@ static bool check_growth(const struct preparation *preparation, uint8_t place)
 		return vote_refuse(vote,
 				   "the log device is absent: bring it back or replace it first");
 	if (!sectors)
-		return is_spare(&redefinition->shape, place) ||
+		return place >= redefinition->shape.count - redefinition->shape.spares ||
 		       vote_refuse(vote, "leg %d is absent: bring it back or replace it first",
 				   source + 1);
 	if (needs.is_log)
@@ -323,92 +310,19 @@ static bool check_idle(const struct preparation *preparation)
 	return true;
 }
 
-/* --- the next table --- */
+/* --- the tasks --- */
 
-/* A log device is named by its path if it can be: that stays the same when the disk comes back under another number. */
-static const char *name_new_log(const char *path, const char *number)
-{
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				    "0123456789/._-+:=@";
-
-	return *path && strlen(path) <= LOG_PATH_MAX && !path[strspn(path, plain)] ? path : number;
-}
-
-/* The name of a new disk is kept only if it leads to that disk on this node too. */
-static void name_places(const struct preparation *preparation, struct next_table *next)
-{
-	for (uint8_t place = 0; place < DISK_PLACES; place++) {
-		const char *path = preparation->text.disks[place].path;
-		char number[DISK_NUMBER_SIZE];
-
-		if (next->sources[place] != DISK_IS_NEW)
-			path = preparation->paths.paths[next->sources[place]];
-		else if (*path != '/' || !disk_scan_resolve(path, number) ||
-			 strcmp(number, preparation->found.numbers[place]) != 0)
-			continue;
-		memcpy(next->paths.paths[place], path, DISK_PATH_SIZE);
-	}
-}
-
-static int render(const struct preparation *preparation, struct next_table *next)
-{
-	const struct mirror_shape *shape = &preparation->text.redefinition.shape;
-	struct mirror_leg legs[LEGS_MAX];
-	struct mirror_line line;
-	const char *log;
-	int error = mirror_line_parse(next->base.parameters, &line);
-
-	if (error)
-		return error;
-	mirror_line_add_spares(&line);
-	line.spare_count = 0;
-	for (uint8_t place = 0; place < shape->count; place++) {
-		legs[place] = is_new(preparation, place)
-				      ? (struct mirror_leg){preparation->found.numbers[place], "0"}
-				      : line.legs[next->sources[place]];
-		if (!is_spare(shape, place))
-			continue;
-		/* A table has no offset for a spare. */
-		if (strcmp(legs[place].offset, "0") != 0)
-			return -EINVAL;
-		line.spares[line.spare_count++] = legs[place].device;
-	}
-	log = is_new(preparation, LEGS_LOG_PLACE)
-		      ? name_new_log(next->paths.paths[LEGS_LOG_PLACE],
-				     preparation->found.numbers[LEGS_LOG_PLACE])
-		      : mirror_line_log_device(&line);
-	mirror_line_set_log(&line, shape->has_log ? log : NULL, preparation->text.switches);
-	return mirror_line_render(&line, shape->devices_id, false, legs,
-				  shape->count - shape->spares, next->table.parameters);
-}
-
+/* A mirror that is described from its record needs nothing but the next record. */
 static bool stage_table(const struct preparation *preparation)
 {
-	const struct redefinition *redefinition = &preparation->text.redefinition;
-	const struct prepare_request *request = preparation->request;
-	struct next_table next = {
-		.base_id = redefinition->base_id,
-		.base_live_id = preparation->mirror.live.devices_id,
-		.devices_id = redefinition->shape.devices_id,
-		.base = preparation->mirror.configured_table,
-		.table.length_sectors = redefinition->shape.size_sectors,
-	};
-	int error;
+	int error = preparation->mirror.is_from_record
+			    ? 0
+			    : stage_next_table(preparation->request->serial, &preparation->mirror,
+					       &preparation->text, &preparation->found);
 
-	memcpy(next.sources, redefinition->sources, sizeof(next.sources));
-	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		if (!memchr(next.sources, place, DISK_PLACES))
-			memcpy(next.leaving[place], preparation->mirror.disks.list.ids[place],
-			       DISK_ID_SIZE);
-	name_places(preparation, &next);
-	error = render(preparation, &next);
-	if (!error)
-		error = next_table_stage(request->uuid, request->serial, &next);
 	return !error ||
 	       vote_refuse(preparation->vote, "the new table cannot be made: %s", strerror(-error));
 }
-
-/* --- the tasks --- */
 
 /*
  * A node that has never saved anything of the mirror has no former disks to go back to: its administrator names them at each
@@ -456,7 +370,6 @@ static bool prepare(const struct prepare_request *request, struct vote *vote, bo
 		return only_checks || vote_refuse(vote, "the mirror has been stopped there");
 	if (error)
 		return vote_refuse(vote, "the mirror's table cannot be read: %s", strerror(-error));
-	disk_set_file_load_paths(request->uuid, search.configured_id, &preparation.paths);
 	return check_can_save(&preparation) && check_disks(&preparation) &&
 	       (only_checks || (check_idle(&preparation) && stage_table(&preparation)));
 }
@@ -473,16 +386,10 @@ bool prepare_check_disks(const struct prepare_request *request, struct vote *vot
 
 bool prepare_await_table(const struct prepare_request *request, struct vote *vote)
 {
-	struct redefine_text text;
-	struct next_table next;
-
 	(void)vote;
 	while (change_note_exists(request->uuid))
 		clock_pause_ms(POLL_MS);
-	if (redefine_text_decode(request->json, &text) &&
-	    next_table_load(request->uuid, text.redefinition.shape.devices_id, &next) &&
-	    next_table_agreed_sectors(&request->record->disks, &next))
-		members_detach_former(&next);
+	members_detach_former(request->record);
 	return true;
 }
 

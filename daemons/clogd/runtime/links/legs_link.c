@@ -15,6 +15,7 @@
 #include "daemons/clogd/runtime/links/repairs.h"
 #include "daemons/clogd/runtime/links/saved_link.h"
 #include "daemons/clogd/runtime/loop/runtime_state.h"
+#include "daemons/shared/files/disk_set_file.h"
 #include "daemons/shared/tables/next_table.h"
 
 /* --- ports --- */
@@ -133,6 +134,7 @@ void legs_link_table_removed(struct runtime *runtime, const char *uuid)
 		return;
 	free(uuidmap_remove(&runtime->leg_devices, uuid));
 	next_table_remove(uuid);
+	disk_set_file_forget_former(uuid);
 	repairs_forget(runtime, uuid);
 }
 

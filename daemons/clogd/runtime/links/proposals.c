@@ -136,7 +136,8 @@ static void adopt_table(struct preparation *preparation)
 			error = next_table_adopt(preparation->request.uuid,
 						 preparation->request.serial);
 	}
-	if (error)
+	/* The helper stages no table for a mirror that it describes from the record. */
+	if (error && error != -ENOENT)
 		vote->agrees = vote_refuse(vote, "the new table cannot be saved in %s: %s",
 					   PROCESS_RUN_DIR, strerror(-error));
 	next_table_discard(preparation->request.uuid, preparation->request.serial);

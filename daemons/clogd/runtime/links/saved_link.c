@@ -68,14 +68,26 @@ void saved_link_save(void *context, const struct saved *saved)
 
 /* --- recalling --- */
 
+static void take_record(struct runtime *runtime, const struct saved *saved)
+{
+	struct disk_set former = {0};
+	uint32_t node;
+
+	if (!own_records_take(&runtime->records, saved))
+		return;
+	run_files_store(&runtime->run_files, saved);
+	if (saved->kind == SAVED_DISK_SET && disk_set_file_load_former(saved->uuid, &former, &node))
+		own_records_recall_former(&runtime->records, saved->uuid, &former);
+	disk_set_free(&former);
+}
+
 /* What is published comes before the engine, which may save a later version at once. */
 static bool take(void *context, const struct saved *saved)
 {
 	struct runtime *runtime = context;
 
-	if ((saved->kind == SAVED_LEGS || saved->kind == SAVED_DISK_SET) &&
-	    own_records_take(&runtime->records, saved))
-		run_files_store(&runtime->run_files, saved);
+	if (saved->kind == SAVED_LEGS || saved->kind == SAVED_DISK_SET)
+		take_record(runtime, saved);
 	else if (saved->kind == SAVED_LABEL)
 		labels_recall_record(saved);
 	else if (saved->kind == SAVED_SEEN_DISKS)
