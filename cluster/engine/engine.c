@@ -554,6 +554,11 @@ void engine_legs_changed(struct engine *engine, uint64_t now_ms, const char *uui
 	finish(engine);
 }
 
+void engine_note_change_cause(struct engine *engine, const char *uuid, const char *cause)
+{
+	reconciler_note_cause(engine, uuid, cause);
+}
+
 void engine_note_replaced_legs(struct engine *engine, const char *uuid, uint32_t devices_id,
 			       uint16_t places)
 {

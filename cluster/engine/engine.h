@@ -88,6 +88,11 @@ void engine_legs_seen(struct engine *engine, uint64_t now_ms, const char *uuid, 
 /* `ready_id`: the device is suspended, and a table with this number is loaded; 0: it is in use. */
 void engine_legs_changed(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
 			 uint32_t ready_id);
+/*
+ * Before each engine_legs_changed(): which step has failed and why, such as "cannot suspend m: Out of memory". "": none has, or the
+ * result is one that the reconciler can explain, such as those of stack_result().
+ */
+void engine_note_change_cause(struct engine *engine, const char *uuid, const char *cause);
 /* Answer of identify_disks: 0, -ENODATA if the live table has another number, or another negative errno. */
 void engine_disks_identified(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
 			     const struct disk_list *list);

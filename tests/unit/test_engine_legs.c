@@ -66,6 +66,7 @@ static struct {
 	unsigned int forgot; /* how often a daemon forgot what a leg that is back has missed */
 	uint32_t unchanged;  /* a node whose table nobody changes */
 	bool busy;           /* somebody else is about all devices */
+	const char *cause;   /* of that; NULL: somebody else changes the device */
 	unsigned int growth; /* regions that new tables have beyond REGIONS */
 	bool is_labelled;
 } lab;
@@ -262,6 +263,9 @@ static void run_job(const struct job *job)
 				  !machine->suspended && !machine->suspended_by_hand);
 		return;
 	}
+	if (job->call == CHANGE || job->call == USE)
+		engine_note_change_cause(engine, HARNESS_UUID,
+					 lab.busy && lab.cause ? lab.cause : "");
 	if (job->call == CHANGE && lab.busy) {
 		engine_legs_changed(engine, lab.harness->now_ms, HARNESS_UUID, -EBUSY, 0);
 		return;
@@ -1215,6 +1219,26 @@ static void a_device_that_stays_busy_is_reported_once(void **state)
 	told = strstr(harness_node(lab.harness, 2)->reports, "dmsetup clear");
 	assert_non_null(told);
 	assert_null(strstr(told + 1, "dmsetup clear"));
+	lab.busy = false;
+	wait_ms(2000);
+	assert_all_have(1, 0, false);
+	finish();
+}
+
+static void nobody_else_is_blamed_for_a_step_that_fails(void **state)
+{
+	(void)state;
+	start(DISK);
+	lab.busy = true;
+	lab.cause = "cannot load a table for m: Device or resource busy";
+	fail_leg(1, 1);
+	wait_ms(20000);
+	assert_non_null(strstr(harness_log(lab.harness, 2).change_waits_for, lab.cause));
+	assert_non_null(strstr(harness_node(lab.harness, 2)->reports, lab.cause));
+	assert_null(strstr(harness_node(lab.harness, 2)->reports, "dmsetup clear"));
+	lab.cause = NULL;
+	wait_ms(2000);
+	assert_non_null(strstr(harness_log(lab.harness, 2).change_waits_for, "somebody else"));
 	lab.busy = false;
 	wait_ms(2000);
 	assert_all_have(1, 0, false);
@@ -3717,6 +3741,7 @@ int main(void)
 		cmocka_unit_test(a_table_that_stays_outdated_is_changed_again),
 		cmocka_unit_test(a_failure_with_former_legs_does_not_delay_the_next_table),
 		cmocka_unit_test(a_device_that_stays_busy_is_reported_once),
+		cmocka_unit_test(nobody_else_is_blamed_for_a_step_that_fails),
 		cmocka_unit_test(the_status_names_only_the_node_that_all_wait_for),
 		cmocka_unit_test(a_node_that_cannot_read_the_log_device_follows_without_it),
 		cmocka_unit_test(a_log_in_memory_is_not_called_a_device_that_works),

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemons/clogd/devices/helper_answer.h"
 #include "daemons/clogd/helper/labelled/from_record.h"
 #include "daemons/clogd/helper/labelled/leg_labels.h"
 #include "daemons/clogd/helper/labelled/members.h"
@@ -56,6 +57,17 @@ static struct dm_table kept;
 static uint16_t displaced, unusable;
 static uint64_t grown_sectors; /* by a redefinition */
 
+/* Counts down at each call of device-mapper or for a lock; the one that reaches 0 fails. */
+static unsigned int calls_left;
+static struct helper_legs last_answer;
+
+#define FAILURE ENOMEM
+
+static bool fails(void)
+{
+	return calls_left && --calls_left == 0;
+}
+
 static struct device *find(const char *name)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
@@ -90,7 +102,7 @@ int leg_labels_advance(const struct legs_request *request)
 	return label_error;
 }
 
-int dm_table_state(const char *name, struct dm_state *state)
+static int find_state(const char *name, struct dm_state *state)
 {
 	const struct device *device = find(name);
 
@@ -108,10 +120,18 @@ int dm_table_state(const char *name, struct dm_state *state)
 	return 0;
 }
 
+int dm_table_state(const char *name, struct dm_state *state)
+{
+	*state = (struct dm_state){0};
+	return fails() ? -FAILURE : find_state(name, state);
+}
+
 int dm_table_read(const char *name, bool loaded, struct dm_table *table)
 {
 	const struct device *device = find(name);
 
+	if (fails())
+		return -FAILURE;
 	*table = loaded ? device->loaded : device->live;
 	return table->type[0] ? 0 : -ENODATA;
 }
@@ -120,9 +140,11 @@ int dm_table_load(const char *name, const struct dm_table *table)
 {
 	struct dm_state state;
 
+	if (fails())
+		return -FAILURE;
 	if (is_removed_meanwhile && strcmp(name, "m") == 0)
 		(void)dm_table_remove(name);
-	(void)dm_table_state(name, &state);
+	(void)find_state(name, &state);
 	if (!state.exists)
 		return -ENXIO;
 	find(name)->loaded = *table;
@@ -131,6 +153,8 @@ int dm_table_load(const char *name, const struct dm_table *table)
 
 int dm_table_create_internal(const char *name)
 {
+	if (fails())
+		return -FAILURE;
 	*find(name) = (struct device){.name = find(name)->name, .is_empty = true};
 	return 0;
 }
@@ -156,6 +180,8 @@ int dm_table_status(const char *name, struct dm_table *table)
 
 int dm_table_suspend(const char *name)
 {
+	if (fails())
+		return -FAILURE;
 	find(name)->suspended = true;
 	return 0;
 }
@@ -168,6 +194,8 @@ int dm_table_suspend_above(const char *name, unsigned int seconds)
 
 int dm_table_clear(const char *name)
 {
+	if (fails())
+		return -FAILURE;
 	find(name)->loaded = (struct dm_table){0};
 	return 0;
 }
@@ -177,6 +205,8 @@ int dm_table_resume(const char *name, bool is_internal)
 	struct device *device = find(name);
 
 	(void)is_internal;
+	if (fails())
+		return -FAILURE;
 	if (device->loaded.type[0])
 		device->live = device->loaded;
 	device->loaded = (struct dm_table){0};
@@ -187,7 +217,7 @@ int dm_table_resume(const char *name, bool is_internal)
 int device_lock_name(const char *name)
 {
 	(void)name;
-	return 0;
+	return fails() ? -FAILURE : 0;
 }
 
 void change_note_begin(const char *uuid, uint64_t sectors)
@@ -282,6 +312,8 @@ int members_plan_repair(const char *uuid, const struct own_record *own, struct a
 
 int dm_table_remove(const char *name)
 {
+	if (fails())
+		return -FAILURE;
 	*find(name) = (struct device){.name = find(name)->name};
 	return 0;
 }
@@ -331,6 +363,12 @@ void choose_disks(const struct disk_roots *roots, const struct legs_request *req
 }
 
 const struct disk_roots DISK_ROOTS;
+
+void helper_answer(const void *bytes, size_t size)
+{
+	assert_int_equal(size, sizeof(last_answer));
+	memcpy(&last_answer, bytes, size);
+}
 
 /* --- tests --- */
 
@@ -585,6 +623,67 @@ static void a_mirror_that_is_removed_meanwhile_is_not_made_anew(void **state)
 	}
 }
 
+/* As the reconciler does it: after any failure the change begins again. Returns the number of failures. */
+static int change_until_done(struct legs_layout layout)
+{
+	for (int failures = 0;; failures++) {
+		int error = call(HELPER_CHANGE, layout);
+
+		if (!error && last_answer.ready_id)
+			error = use(layout);
+		if (!error)
+			return failures;
+		assert_int_equal(error, FAILURE);
+		assert_non_null(strstr(last_answer.cause, strerror(FAILURE)));
+	}
+}
+
+/* False: the change has fewer calls. */
+static bool change_with_failure(const struct dm_table *user, const struct dm_table *write,
+				struct legs_layout layout, unsigned int failing_call)
+{
+	const struct device *mirror = find(legs_is_split(&layout) ? "m-clogd-write" : "m");
+	bool has_failed;
+
+	forget_tables(false);
+	is_changing = false;
+	kept = mirror_of(1);
+	find("m")->live = *user;
+	if (write) {
+		find("m-clogd-read")->live = (struct dm_table){.type = "linear"};
+		find("m-clogd-write")->live = *write;
+	}
+	calls_left = failing_call;
+	assert_in_range(change_until_done(layout), 0, 1);
+	has_failed = !calls_left;
+	calls_left = 0;
+	assert_string_equal(mirror->live.parameters, mirror_of(layout.devices_id).parameters);
+	assert_false(is_changing);
+	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
+		assert_false(devices[i].suspended || devices[i].loaded.type[0]);
+	return has_failed;
+}
+
+static void each_call_may_fail_once_and_is_named_then(void **state)
+{
+	const struct dm_table ways = {.type = "delay", .length_sectors = 1024, .parameters = WAYS};
+	const struct dm_table usual = mirror_of(1);
+	const struct dm_table other = mirror_of(5);
+
+	(void)state;
+	for (int is_split = 0; is_split < 2; is_split++) {
+		for (uint8_t complete = 1; complete <= 2; complete++) {
+			unsigned int failing_call = 1;
+
+			while (change_with_failure(is_split ? &ways : &usual,
+						   is_split ? &other : NULL, BOTH_LEGS(7, complete),
+						   failing_call))
+				failing_call++;
+			assert_true(failing_call > 10);
+		}
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -601,6 +700,7 @@ int main(void)
 		cmocka_unit_test(a_table_with_the_wanted_number_is_noticed_if_it_has_yet_to_grow),
 		cmocka_unit_test(a_table_with_other_disks_is_replaced),
 		cmocka_unit_test(a_mirror_that_is_removed_meanwhile_is_not_made_anew),
+		cmocka_unit_test(each_call_may_fail_once_and_is_named_then),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -161,7 +161,8 @@ struct table_change {
 	bool is_reload; /* that was the live table once more, so the read device was left alone */
 	uint32_t ready_id; /* of the loaded table in CHANGE_SUSPENDED; otherwise 0 */
 	enum change_wait waits_for;
-	int error;           /* of the helper's last run */
+	int error;                     /* of the helper's last run */
+	char cause[ENGINE_CAUSE_SIZE]; /* of that error, or "" if its number says all */
 	uint32_t busy_tries; /* runs in a row that found somebody else changing the device */
 	uint64_t release_ms; /* when to announce next that the former devices are released */
 	uint64_t probe_ms;   /* when to test next whether this daemon has caught up */

@@ -155,6 +155,7 @@ struct engine_leg_status {
 	bool is_read;          /* it is, and this node reads it now */
 };
 #define ENGINE_REASON_SIZE 512
+#define ENGINE_CAUSE_SIZE  256
 /* Whether this node may start a mirror, and how. */
 struct engine_start {
 	enum start_verdict verdict;

@@ -289,15 +289,20 @@ static const char *error_text(int result)
 
 static void report_failure(struct engine *engine, const struct legs_watch *watch, int result)
 {
-	if (watch->change.busy_tries == BUSY_TRIES)
+	const struct table_change *change = &watch->change;
+
+	if (result == -EBUSY && change->busy_tries != BUSY_TRIES)
+		return;
+	if (result == -EBUSY && !*change->cause)
 		node_report(engine, REPORT_WARNING,
 			    "%s: its table cannot be changed, because the mirror was suspended by "
 			    "hand or a table was loaded: unless a disk is being replaced, run "
 			    "'dmsetup resume' or 'dmsetup clear'",
 			    node_log_name(watch->uuid));
-	if (result != -EBUSY && result != -EAGAIN && !*watch->change.refusal)
+	else if ((result != -EAGAIN || *change->cause) && !*change->refusal)
 		node_report(engine, REPORT_ERROR, "%s: its table cannot be changed: %s",
-			    node_log_name(watch->uuid), error_text(result));
+			    node_log_name(watch->uuid),
+			    *change->cause ? change->cause : error_text(result));
 }
 
 void reconciler_reload_failed(struct engine *engine, const char *uuid, int error)
@@ -319,6 +324,14 @@ bool reconciler_note_refusal(struct engine *engine, const char *uuid, const char
 		return false;
 	(void)snprintf(watch->change.refusal, sizeof(watch->change.refusal), "%s", reason);
 	return true;
+}
+
+void reconciler_note_cause(struct engine *engine, const char *uuid, const char *cause)
+{
+	struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	if (watch)
+		(void)snprintf(watch->change.cause, sizeof(watch->change.cause), "%s", cause);
 }
 
 void reconciler_changed(struct engine *engine, const char *uuid, int result, uint32_t ready_id)

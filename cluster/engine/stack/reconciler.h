@@ -46,6 +46,8 @@ void reconciler_seen(struct engine *engine, const char *uuid, int result,
 		     const struct legs_sight *sight);
 /* To ports->change_legs and ports->use_legs. */
 void reconciler_changed(struct engine *engine, const char *uuid, int result, uint32_t ready_id);
+/* As engine_note_change_cause(). */
+void reconciler_note_cause(struct engine *engine, const char *uuid, const char *cause);
 /* To ports->find_live, whoever has asked. True: the device is suspended, and a table of it counts as attached. */
 bool reconciler_live_found(struct engine *engine, const char *uuid, int result);
 

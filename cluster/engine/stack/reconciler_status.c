@@ -101,6 +101,8 @@ static const char *cure_for_error(const struct engine *engine, const struct legs
 {
 	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
 
+	if (*watch->change.cause && !*watch->change.refusal)
+		return NULL;
 	if (watch->change.error == -EBUSY)
 		return "the mirror to be resumed, or its loaded table cleared: somebody else has "
 		       "begun to change it";
@@ -175,7 +177,8 @@ bool reconciler_describe_wait(const struct engine *engine, const char *uuid, cha
 		(void)snprintf(text, size, "%s", wait);
 	else if (watch->change.error)
 		(void)snprintf(text, size, "another attempt, as the last one failed: %s",
-			       strerror(-watch->change.error));
+			       *watch->change.cause ? watch->change.cause
+						    : strerror(-watch->change.error));
 	return wait || watch->change.error;
 }
 

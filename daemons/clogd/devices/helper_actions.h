@@ -99,6 +99,9 @@ struct helper_legs {
 	struct legs_sight sight;
 	struct disk_devices disks; /* only of a table with a device-set number */
 	uint32_t ready_id;         /* of the table that a change has loaded; 0: it is in use */
+	/* Both halves of a change answer even if they fail. */
+	bool has_answered;
+	char cause[ENGINE_CAUSE_SIZE]; /* as engine_note_change_cause() takes it */
 };
 
 /*

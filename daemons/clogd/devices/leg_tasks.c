@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <stddef.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/memory.h"
+#include "common/text_append.h"
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/shared/clock.h"
@@ -41,6 +43,9 @@ static void run(struct work *work)
 		return;
 	}
 	task->result = device_helper_ask_one(request, &task->answer, sizeof(task->answer));
+	if (task->result && !task->answer.has_answered)
+		text_append(task->answer.cause, sizeof(task->answer.cause),
+			    "clogd's helper process has failed: %s", strerror(-task->result));
 	if (request->action == HELPER_IDENTIFY && !task->result &&
 	    !task->answer.disks.list.shape.devices_id)
 		task->result = -ENODATA;
@@ -67,7 +72,7 @@ static void done(struct work *work)
 	else if (action == HELPER_ADVANCE)
 		tasks->advanced(tasks->context, uuid, task->result);
 	else
-		tasks->changed(tasks->context, uuid, task->result, task->answer.ready_id);
+		tasks->changed(tasks->context, uuid, task->result, &task->answer);
 	disk_set_free(&task->request.record.disks);
 	free(task);
 }

@@ -28,7 +28,8 @@ struct leg_tasks {
 	void (*identified)(void *context, const char *uuid, int result,
 			   const struct disk_list *list);
 	void (*seen)(void *context, const char *uuid, int result, const struct legs_sight *sight);
-	void (*changed)(void *context, const char *uuid, int result, uint32_t ready_id);
+	void (*changed)(void *context, const char *uuid, int result,
+			const struct helper_legs *answer);
 	/* The end of HELPER_ADVANCE. The record in /run says how far it has come. */
 	void (*advanced)(void *context, const char *uuid, int result);
 	/* As engine_region_repaired() takes it. */

@@ -21,7 +21,7 @@ int legs_actions_run(const struct helper_request *asked)
 		.orders = asked->legs.orders,
 		.record = asked->record,
 	};
-	struct helper_legs answer = {0};
+	struct helper_legs answer = {.has_answered = true};
 	int error;
 
 	if (asked->action == HELPER_LOOK)
@@ -29,12 +29,12 @@ int legs_actions_run(const struct helper_request *asked)
 	else if (asked->action == HELPER_IDENTIFY)
 		error = identify_disks(&request, &answer.disks);
 	else if (asked->action == HELPER_CHANGE)
-		error = change_prepare(&request, &answer.ready_id);
+		error = change_prepare(&request, &answer);
 	else if (asked->action == HELPER_USE)
-		error = change_resume(&request);
+		error = change_resume(&request, &answer);
 	else
 		error = leg_labels_advance(&request);
-	if (!error)
+	if (!error || asked->action == HELPER_CHANGE || asked->action == HELPER_USE)
 		helper_answer(&answer, sizeof(answer));
 	return error;
 }

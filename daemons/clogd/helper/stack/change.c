@@ -2,7 +2,9 @@
 #include "daemons/clogd/helper/stack/change.h"
 
 #include <errno.h>
+#include <string.h>
 
+#include "common/text_append.h"
 #include "daemons/clogd/helper/labelled/leg_labels.h"
 #include "daemons/clogd/helper/stack/apply.h"
 #include "daemons/clogd/helper/stack/device_actions.h"
@@ -10,15 +12,28 @@
 #include "daemons/clogd/helper/stack/observe.h"
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/files/change_note.h"
+#include "daemons/shared/paths.h"
 
 struct change {
 	const struct legs_request *request;
+	struct helper_legs *answer;
 	enum stack_barrier barrier;
 	struct legs_mirror mirror;
 	struct stack_observed observed;
 	struct stack_wanted wanted;
 	struct stack_step step; /* the next one */
 };
+
+/* Returns `error`. The daemon explains some errors better, and gives their remedy. */
+static int explain(struct change *change, int error, const char *verb, const char *object)
+{
+	struct helper_legs *answer = change->answer;
+
+	if (error && error != DEVICE_GONE && error != -ENOPKG && error != -ENXIO && !*answer->cause)
+		text_append(answer->cause, sizeof(answer->cause), "cannot %s %s: %s", verb, object,
+			    strerror(-error));
+	return error;
+}
 
 static int find(struct change *change)
 {
@@ -27,16 +42,20 @@ static int find(struct change *change)
 
 	if (!error && request->has_layout &&
 	    !legs_layout_is_valid(&request->layout, (uint8_t)change->mirror.configured.leg_count))
-		return -EINVAL;
-	return error;
+		error = -EINVAL;
+	return explain(change, error, "find", "its devices and disks");
 }
 
 /* The lower mirror needs a lock of its own, because other helpers suspend it for a moment now and then. */
-static int lock(const struct legs_mirror *mirror)
+static int lock(struct change *change)
 {
+	const struct legs_mirror *mirror = &change->mirror;
 	int error = device_lock_name(mirror->names.user);
 
-	return error || !mirror->is_split ? error : device_lock_name(mirror->names.write);
+	if (!error && mirror->is_split)
+		error = device_lock_name(mirror->names.write);
+	return error == -EBUSY ? error
+			       : explain(change, error, "take its lock in", PROCESS_RUN_DIR);
 }
 
 static int observe(struct change *change)
@@ -45,7 +64,7 @@ static int observe(struct change *change)
 	int error = observe_stack(request, &change->mirror, &change->observed);
 
 	if (error)
-		return error;
+		return explain(change, error, "read", "the state of its devices");
 	change->wanted =
 		stack_wanted(request->has_layout ? &request->layout : NULL, &change->observed);
 	change->step = stack_next(&change->wanted, &change->observed, change->barrier);
@@ -54,14 +73,25 @@ static int observe(struct change *change)
 
 static int take_step(struct change *change)
 {
-	struct stack_table table =
-		stack_table_to_load(&change->wanted, &change->observed, change->step);
-	int error = apply_step(change->request, &change->mirror, change->step, &table);
+	static const char *const verbs[] = {
+		[STACK_CREATE] = "create",
+		[STACK_LOAD] = "load a table for",
+		[STACK_SUSPEND] = "suspend",
+		[STACK_RESUME] = "resume",
+		[STACK_CLEAR] = "clear the loaded table of",
+		[STACK_REMOVE] = "remove",
+	};
+	const struct stack_step step = change->step;
+	struct stack_table table = stack_table_to_load(&change->wanted, &change->observed, step);
+	int error = apply_step(change->request, &change->mirror, step, &table);
 
-	error = stack_advance(&change->observed, &change->wanted, change->step, error);
+	error = stack_advance(&change->observed, &change->wanted, step, error);
 	if (!error)
 		change->step = stack_next(&change->wanted, &change->observed, change->barrier);
-	return error;
+	if (error == -EAGAIN && step.needs_accepted_table)
+		return error;
+	return explain(change, error, verbs[step.action],
+		       observe_name(&change->mirror.names, step.role));
 }
 
 static bool has_step(const struct change *change)
@@ -146,7 +176,7 @@ static bool has_nothing_to_do(struct change *change)
 
 static int lock_and_prepare(struct change *change)
 {
-	int error = lock(&change->mirror);
+	int error = lock(change);
 
 	/* Whoever held the lock may have changed the mirror. */
 	if (!error)
@@ -154,9 +184,10 @@ static int lock_and_prepare(struct change *change)
 	return error ? error : run(change);
 }
 
-int change_prepare(const struct legs_request *request, uint32_t *ready_id)
+int change_prepare(const struct legs_request *request, struct helper_legs *answer)
 {
-	struct change change = {.request = request, .barrier = STACK_BARRIER_CLOSED};
+	struct change change = {
+		.request = request, .answer = answer, .barrier = STACK_BARRIER_CLOSED};
 	int error = find(&change);
 
 	if (!error && !has_nothing_to_do(&change))
@@ -165,18 +196,20 @@ int change_prepare(const struct legs_request *request, uint32_t *ready_id)
 		return error;
 	if (change.step.action == STACK_DONE)
 		leg_labels_refresh(request);
-	*ready_id = change.step.reason == STACK_AT_BARRIER ? stack_wanted_id(&change.wanted) : 0;
+	answer->ready_id =
+		change.step.reason == STACK_AT_BARRIER ? stack_wanted_id(&change.wanted) : 0;
 	return 0;
 }
 
-int change_resume(const struct legs_request *request)
+int change_resume(const struct legs_request *request, struct helper_legs *answer)
 {
-	struct change change = {.request = request, .barrier = STACK_BARRIER_OPEN};
+	struct change change = {
+		.request = request, .answer = answer, .barrier = STACK_BARRIER_OPEN};
 	int error = find(&change);
 
 	if (!error)
-		error = lock(&change.mirror);
+		error = lock(&change);
 	if (!error)
-		error = leg_labels_secure(request);
+		error = explain(&change, leg_labels_secure(request), "write", "its labels");
 	return error ? error : run(&change);
 }

@@ -8,7 +8,7 @@
 
 #include "daemons/clogd/helper/mirror/legs_mirror.h"
 
-int change_prepare(const struct legs_request *request, uint32_t *ready_id);
-int change_resume(const struct legs_request *request);
+int change_prepare(const struct legs_request *request, struct helper_legs *answer);
+int change_resume(const struct legs_request *request, struct helper_legs *answer);
 
 #endif

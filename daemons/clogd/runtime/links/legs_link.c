@@ -153,12 +153,14 @@ static void seen(void *context, const char *uuid, int result, const struct legs_
 	labels_helper_ended(runtime, uuid);
 }
 
-static void changed(void *context, const char *uuid, int result, uint32_t ready_id)
+static void changed(void *context, const char *uuid, int result, const struct helper_legs *answer)
 {
 	struct runtime *runtime = context;
 
 	devices_changed(runtime->devices);
-	engine_legs_changed(runtime->engine, runtime_now_ms(runtime), uuid, result, ready_id);
+	engine_note_change_cause(runtime->engine, uuid, answer->cause);
+	engine_legs_changed(runtime->engine, runtime_now_ms(runtime), uuid, result,
+			    answer->ready_id);
 	if (result == -ESTALE)
 		labels_catch_up(runtime, uuid);
 	labels_helper_ended(runtime, uuid);
