@@ -115,7 +115,8 @@ void label_file_withdraw_entries(void)
 	mirror_file_remove_all(ENTRY_ENDING);
 }
 
-bool label_file_load_entry(const char *uuid, struct legs_entry *entry)
+/* All zero if none is published. False: it is damaged. */
+static bool load_entry(const char *uuid, struct legs_entry *entry)
 {
 	uint8_t bytes[ENTRY_BYTES_MAX];
 	size_t size = mirror_file_read(uuid, ENTRY_ENDING, bytes, sizeof(bytes));
@@ -135,8 +136,7 @@ bool label_file_follow_daemon(struct label_record *record)
 	uint32_t node;
 	bool is_followed;
 
-	if (!label_file_load_entry(record->uuid, &entry) ||
-	    !disk_set_file_load(record->uuid, &set, &node))
+	if (!load_entry(record->uuid, &entry) || !disk_set_file_load(record->uuid, &set, &node))
 		return false;
 	is_followed = label_follow(record, &set, &entry);
 	disk_set_free(&set);

@@ -33,8 +33,6 @@ bool label_file_is_down(const char *uuid);
 
 /* `bytes`: an encoded entry; size 0: there is none. 0, or a negative errno: then the former one is withdrawn. */
 int label_file_publish_entry(const char *uuid, const void *bytes, size_t size);
-/* All zero if none is published. False: it is damaged. */
-bool label_file_load_entry(const char *uuid, struct legs_entry *entry);
 /* For a daemon that starts. */
 void label_file_withdraw_entries(void);
 /* Gives `record` the disks and legs that the daemon has published. False: there are none, or it is changing them just now. */
