@@ -6,6 +6,7 @@ from typing import Sequence
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, ClusterMirror, Gate, fill_legs, wait_until
 from lablib.effort import Repeat, Rounds
+from lablib.host.channel import Handle
 from lablib.host.patience import nap
 from lablib.host.san import Array, San, wwn
 from lablib.legs import LEGS, SOON, ManagedMirror, leg_of, start_daemon, start_daemons_anew, wait_well
@@ -26,20 +27,41 @@ SOME_WRITES = 50
 PART_MB = 8
 RELEASED = "/run/clogd/released"
 WATCHING = "/run/lab/watching"
-# A release takes a second, in which its helpers leave a polling shell no time. It lasts while the daemon stands still.
-STOP_AT_RELEASE = f"""exec chrt --fifo 50 python3 -I - {{name}} <<'END'
-import ctypes, os, signal, sys
+# A release takes a second, in which its helpers leave a polling shell no time.
+AWAIT_RELEASE = f"""
+import ctypes, os, signal, subprocess, sys, time
 IN_CREATE = 0x100
 libc = ctypes.CDLL(None)
-daemon = int(open("/run/cmirrord.pid").read())
 os.makedirs("{RELEASED}", exist_ok=True)
 events = libc.inotify_init()
 assert libc.inotify_add_watch(events, b"{RELEASED}", IN_CREATE) >= 0
 open("{WATCHING}", "w").close()
 while not os.path.exists("{RELEASED}/" + sys.argv[1]):
     os.read(events, 4096)
-os.kill(daemon, signal.SIGSTOP)
-END"""
+"""
+# The release lasts while the daemon stands still.
+STOP_DAEMON = """
+os.kill(int(open("/run/cmirrord.pid").read()), signal.SIGSTOP)
+"""
+# The helper has the directory locked. It stands still while the table is read, so it cannot end the release meanwhile.
+KILL_HELPER = f"""
+directory = os.stat("{RELEASED}")
+inode = "%02x:%02x:%d" % (os.major(directory.st_dev), os.minor(directory.st_dev), directory.st_ino)
+(helper,) = (int(words[4]) for words in map(str.split, open("/proc/locks")) if words[5] == inode)
+os.kill(helper, signal.SIGSTOP)
+while b"queue_if_no_path" in subprocess.check_output(["dmsetup", "table", sys.argv[1]]):
+    os.kill(helper, signal.SIGCONT)
+    time.sleep(0.01)
+    os.kill(helper, signal.SIGSTOP)
+os.kill(helper, signal.SIGKILL)
+"""
+
+
+def at_release(node: Node, name: str, script: str) -> Handle:
+    """Runs the script as soon as a helper begins to release that multipath device."""
+    watcher = node.start(f"exec chrt --fifo 50 python3 -I - {name} <<'END'{AWAIT_RELEASE}{script}END")
+    node.run(f"until rm {WATCHING} 2>/dev/null; do sleep 0.1; done")
+    return watcher
 
 
 def hanging(mirror: ClusterMirror, node: Node) -> dict[int | str, list[int]]:
@@ -142,8 +164,7 @@ def san_daemons_die_while_an_array_is_given_up(lab: Lab) -> None:
     """All daemons are killed while multipath lets I/O fail. It queues again without them, and the next ones go on."""
     mirror, loads = start_on_san(lab, QUICK)
     array = lab.arrays[0]
-    watcher = lab[1].start(STOP_AT_RELEASE.format(name=maps_of(array)[0]))
-    lab[1].run(f"until rm {WATCHING} 2>/dev/null; do sleep 0.1; done")
+    watcher = at_release(lab[1], maps_of(array)[0], STOP_DAEMON)
     array.power_off()
     watcher.wait(60)
     lab.each(lambda node: node.kill_clogd())
@@ -235,9 +256,7 @@ def hanging_leg_is_taken_out_by_hand(lab: Lab) -> None:
     loads = [start_load(node, mirror) for node in lab.nodes]
     disk.lose_path([lab[2]])
     wait_hanging(mirror, {2: [2]})
-    # The helper has the directory locked.
-    killer = lab[2].start(f"until dmsetup table {disk.name} | grep -qv queue_if_no_path; do :; done; "
-                          f"kill -9 $(lslocks --noheadings --output PID,PATH | awk '$2 == \"{RELEASED}\" {{ print $1 }}')")
+    killer = at_release(lab[2], disk.name, KILL_HELPER)
     told = lab[1].clogctl_run("leg", mirror.name, "fail", "2", timeout=60)
     assert told.status == 0 and "out of use on all nodes" in told.out, told
     killer.wait()

@@ -53,6 +53,7 @@ def labelled_mirror_moves_to_other_disks(lab: Lab) -> None:
     await_more_writes(loads, 10)
     stop_loads(loads)
     mirror.wait_complete()
+    mirror.assert_runs_from_record()
     mirror.down()
     mirror.assert_same_data(MB + DATA_OFFSET, ("leg2", "leg3"))
     mirror.up()
