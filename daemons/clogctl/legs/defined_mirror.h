@@ -18,10 +18,10 @@ struct defined_mirror {
 	char uuid[ULOG_UUID_SIZE]; /* as it is, where the status has it printable */
 	struct legs_names names;
 	bool is_from_record; /* it is labelled, and so are all its disks */
-	struct mirror_line
-		line; /* the administrator's table; the live one if it is from the record */
-	struct mirror_shape
-		shape; /* the size is the agreed one, which the table may not have yet */
+	/* The administrator's table; the live table for a mirror that is from its record. */
+	struct mirror_line line;
+	/* The size is the agreed one, which the table may not have yet. */
+	struct mirror_shape shape;
 	struct disk_set set;
 	/* A foreign disk counts as absent. A labelled one has the identity of its label, and the number of the disk itself. */
 	struct disk_devices disks;
@@ -30,8 +30,8 @@ struct defined_mirror {
 	struct {
 		uint32_t base_id;
 		uint8_t sources[DISK_PLACES]; /* as in struct redefinition */
-		struct disk_devices
-			disks; /* that the mirror had before; of a labelled one only the identity */
+		/* Those that the mirror had before. Of a labelled disk only the identity counts. */
+		struct disk_devices disks;
 	} last;
 };
 

@@ -36,13 +36,13 @@ struct legs_mirror {
 	/* The table with all disks, and their devices in `disks`. Its legs end with the spares. */
 	struct mirror_line configured;
 	struct disk_devices disks; /* those that this node would use now */
-	uint64_t
-		redefined_sectors; /* the size that the nodes have agreed on; 0: that of the live table */
+	/* The size that the nodes have agreed on; 0: that of the live table. */
+	uint64_t redefined_sectors;
 	/* Masks of places, with LEGS_LOG_PLACE. */
 	uint16_t unusable;    /* the disk is absent or foreign, or the place is misdirected */
 	uint16_t live_places; /* the live table has a device for them */
-	int place_of_leg
-		[MIRROR_LEGS_MAX]; /* for each leg of the live table; -1: it is a device of clogd's */
+	/* For each leg of the live table; -1: its disk has left, or it stands in for a missing leg. */
+	int place_of_leg[MIRROR_LEGS_MAX];
 
 	/* Only a mirror that is not from its record has these. */
 	struct dm_table configured_table; /* the administrator's */
