@@ -130,7 +130,7 @@ uint32_t legs_look_agreed_size(const struct mirror_set *live, const struct defin
 	const struct next_table *next = &live->kernel->next_tables[live->mirror->index];
 	const struct disk_set *set = live->kernel->disk_sets[live->mirror->index];
 
-	/* As follow_growth() in daemons/clogd/helper/stack/find.c. */
+	/* As from_record_describe() in daemons/clogd/helper/labelled/from_record.c. */
 	if (live->mirror->labels && set && set->shape.devices_id == definition->devices_id)
 		return (uint32_t)(set->shape.size_sectors /
 				  live->mirror->settings.region_size_sectors);
