@@ -1225,6 +1225,20 @@ static void a_device_that_stays_busy_is_reported_once(void **state)
 	finish();
 }
 
+static void copy_change_wait(void *text, const struct engine_log_status *log)
+{
+	(void)snprintf(text, ENGINE_REASON_SIZE, "%s",
+		       log->change_waits_for ? log->change_waits_for : "");
+}
+
+static bool change_waits_for(uint32_t node, const char *words)
+{
+	char text[ENGINE_REASON_SIZE] = "";
+
+	engine_status_logs(harness_node(lab.harness, node)->engine, text, copy_change_wait);
+	return strstr(text, words);
+}
+
 static void nobody_else_is_blamed_for_a_step_that_fails(void **state)
 {
 	(void)state;
@@ -1233,12 +1247,12 @@ static void nobody_else_is_blamed_for_a_step_that_fails(void **state)
 	lab.cause = "cannot load a table for m: Device or resource busy";
 	fail_leg(1, 1);
 	wait_ms(20000);
-	assert_non_null(strstr(harness_log(lab.harness, 2).change_waits_for, lab.cause));
+	assert_true(change_waits_for(2, lab.cause));
 	assert_non_null(strstr(harness_node(lab.harness, 2)->reports, lab.cause));
 	assert_null(strstr(harness_node(lab.harness, 2)->reports, "dmsetup clear"));
 	lab.cause = NULL;
 	wait_ms(2000);
-	assert_non_null(strstr(harness_log(lab.harness, 2).change_waits_for, "somebody else"));
+	assert_true(change_waits_for(2, "somebody else"));
 	lab.busy = false;
 	wait_ms(2000);
 	assert_all_have(1, 0, false);
