@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/state/label/label.h"
 #include "common/memory.h"
 #include "daemons/clogd/control/json_add.h"
 #include "daemons/clogd/devices/device_helper.h"
@@ -123,6 +124,15 @@ static void note_latest(struct runtime *runtime, const char *uuid, uint64_t seri
 	uuidmap_add(&runtime->redefinitions, latest->uuid, latest);
 }
 
+/* The helper stages no table for a mirror that it describes from the record. */
+static bool may_lack_table(const struct own_record *record)
+{
+	struct disk_list list;
+
+	label_list_disks(&record->disks, &list);
+	return label_is_on_all_disks(&list);
+}
+
 static void adopt_table(struct preparation *preparation)
 {
 	struct uuidmap *redefinitions = &preparation->runtime->redefinitions;
@@ -136,8 +146,7 @@ static void adopt_table(struct preparation *preparation)
 			error = next_table_adopt(preparation->request.uuid,
 						 preparation->request.serial);
 	}
-	/* The helper stages no table for a mirror that it describes from the record. */
-	if (error && error != -ENOENT)
+	if (error && !(error == -ENOENT && may_lack_table(&preparation->request.record)))
 		vote->agrees = vote_refuse(vote, "the new table cannot be saved in %s: %s",
 					   PROCESS_RUN_DIR, strerror(-error));
 	next_table_discard(preparation->request.uuid, preparation->request.serial);
