@@ -100,15 +100,16 @@ static int refuse_discards(const struct device_entry *entry)
 	struct legs_names names;
 	struct dm_state state;
 	bool is_split;
-	int error = split_names_find(entry->name, &names, &is_split);
+	/* A mirror whose name is too long for lower devices has none. */
+	const char *top =
+		split_names_find(entry->name, &names, &is_split) ? entry->name : names.user;
+	int error = dm_table_state(top, &state);
 
-	if (!error)
-		error = dm_table_state(names.user, &state);
 	if (error || !state.exists || !queue_limits_takes_discards(state.number))
 		return error;
 	error = queue_limits_refuse_discards(state.number);
 	if (!error)
-		report_change(names.user, state.number, true);
+		report_change(top, state.number, true);
 	return error;
 }
 
