@@ -1,26 +1,31 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/shared/sysfs.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+/* Without stdio, which takes a third more system calls. The daemon reads thousands of such files. */
 bool sysfs_read_line(const char *folder, const char *name, char *line, size_t size)
 {
 	char path[PATH_MAX];
-	FILE *file;
-	bool read;
+	ssize_t length;
+	int descriptor;
 
 	if (snprintf(path, sizeof(path), "%s/%s", folder, name) >= (int)sizeof(path))
 		return false;
-	file = fopen(path, "re");
-	if (!file)
+	descriptor = open(path, O_RDONLY | O_CLOEXEC);
+	if (descriptor < 0)
 		return false;
-	read = fgets(line, (int)size, file) != NULL;
-	(void)fclose(file);
-	if (read)
-		line[strcspn(line, "\n")] = '\0';
-	return read;
+	length = read(descriptor, line, size - 1);
+	close(descriptor);
+	if (length <= 0)
+		return false;
+	line[length] = '\0';
+	line[strcspn(line, "\n")] = '\0';
+	return true;
 }
 
 bool sysfs_begins_with(const char *folder, const char *name, const char *prefix)

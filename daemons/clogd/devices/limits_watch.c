@@ -5,13 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "common/bytes.h"
 #include "common/memory.h"
 #include "daemons/clogd/devices/device_helper.h"
 #include "daemons/clogd/devices/hazards.h"
-#include "daemons/clogd/devices/pace.h"
 #include "daemons/clogd/process/log.h"
+#include "daemons/shared/clock.h"
 #include "daemons/shared/disks/block_tree.h"
 #include "daemons/shared/disks/queue_limits.h"
 #include "daemons/shared/files/legs_file.h"
@@ -19,8 +20,9 @@
 /* Not the daemon's own mounts, of which its unit hides some. */
 #define MOUNTINFO "/proc/1/mountinfo"
 
-#define DEVICES_CHECKED_PER_SECOND 500
-#define OUTDATED_MAX               255
+/* A pass makes some 50 system calls for each device. The rest after it is so many times as long as its processor time. */
+#define REST_FACTOR  20
+#define OUTDATED_MAX 255
 /* The pause after a helper has failed doubles from the first to the last. One that timed out has held up the mirror's I/O. */
 #define RETRY_FIRST_MS 250
 #define RETRY_BUSY_MS  5000
@@ -37,12 +39,12 @@ struct limits_watch {
 	struct lane lane;
 	struct workers *workers;
 	bool is_busy, wants_another;
-	uint64_t checked_ms;
 	uint64_t retry_ms, pause_ms;
 	int last_error;
 	struct uuidmap hazards;
 
 	/* While it is busy, these are the worker's. */
+	uint64_t rested_ms; /* when the next pass may begin */
 	struct uuidmap settled;
 	struct uuidmap new_hazards;
 	struct uuidmap seen; /* is settled as soon as the outdated ones have been reloaded */
@@ -176,16 +178,27 @@ static bool check_device(void *context, const char *device)
 	return true;
 }
 
+static uint64_t thread_time_us(void)
+{
+	struct timespec time;
+
+	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+	return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_nsec / 1000;
+}
+
 static void run_check(struct work *work)
 {
 	struct limits_watch *watch = (struct limits_watch *)work;
+	uint64_t begun_us = thread_time_us();
 
 	watch->outdated_count = 0;
 	block_tree_mapped(watch, check_device);
-	if (!watch->seen.count)
-		return;
-	hazards_add_swap(&watch->new_hazards, "/proc/swaps", MOUNTINFO);
-	hazards_add_state_directory(&watch->new_hazards, saved_files_directory(false), MOUNTINFO);
+	if (watch->seen.count) {
+		hazards_add_swap(&watch->new_hazards, "/proc/swaps", MOUNTINFO);
+		hazards_add_state_directory(&watch->new_hazards, saved_files_directory(false),
+					    MOUNTINFO);
+	}
+	watch->rested_ms = clock_now_ms() + (thread_time_us() - begun_us) * REST_FACTOR / 1000;
 }
 
 static void done_check(struct work *work)
@@ -205,10 +218,8 @@ static void done_check(struct work *work)
 void limits_watch_check(struct limits_watch *watch)
 {
 	watch->wants_another = watch->is_busy;
-	if (watch->is_busy ||
-	    pace_left_ms(watch->checked_ms, watch->settled.count, DEVICES_CHECKED_PER_SECOND))
+	if (watch->is_busy || clock_now_ms() < watch->rested_ms)
 		return;
-	watch->checked_ms = clock_now_ms();
 	start(watch, run_check, done_check);
 }
 

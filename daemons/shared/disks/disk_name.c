@@ -4,8 +4,8 @@
 #include <glob.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cluster/state/label/label.h"
 #include "common/text_append.h"
@@ -31,28 +31,26 @@ static bool descend(char folder[PATH_MAX])
 {
 	char pattern[PATH_MAX + sizeof("/slaves/*")];
 	glob_t slaves;
-	bool found;
 
 	(void)snprintf(pattern, sizeof(pattern), "%s/slaves/*", folder);
 	if (glob(pattern, 0, NULL, &slaves))
 		return false;
-	found = realpath(slaves.gl_pathv[0], folder) != NULL;
+	(void)snprintf(folder, PATH_MAX, "%s", slaves.gl_pathv[0]);
 	globfree(&slaves);
-	return found;
+	return true;
 }
 
+/* The folder is a link, and may not exist. The daemon names each disk after each look, and realpath() takes eight system calls. */
 static bool find_folder(const struct disk_roots *roots, const char *number, char folder[PATH_MAX])
 {
-	char link[PATH_MAX];
-
-	(void)snprintf(link, sizeof(link), "%s/%s", roots->sysfs, number);
-	return *number && realpath(link, folder) &&
-	       (!is_on_labelled_disk(folder) || descend(folder));
+	(void)snprintf(folder, PATH_MAX, "%s/%s", roots->sysfs, number);
+	return *number && (!is_on_labelled_disk(folder) || descend(folder));
 }
 
 void disk_name(const struct disk_roots *roots, const char *number, char name[DISK_NAME_SIZE])
 {
 	char folder[PATH_MAX];
+	char target[PATH_MAX] = "";
 	char mapped[MAPPED_NAME_SIZE];
 
 	*name = '\0';
@@ -62,7 +60,12 @@ void disk_name(const struct disk_roots *roots, const char *number, char name[DIS
 		(void)snprintf(name, DISK_NAME_SIZE, "/dev/mapper/%s", mapped);
 		return;
 	}
-	(void)snprintf(name, DISK_NAME_SIZE, "/dev/%.*s", MAPPED_NAME_SIZE, basename(folder));
+	/* A link among the slaves of a device has the kernel's name of the disk already. */
+	if (strcmp(basename(folder), number) == 0 &&
+	    readlink(folder, target, sizeof(target) - 1) < 0)
+		return;
+	(void)snprintf(name, DISK_NAME_SIZE, "/dev/%.*s", MAPPED_NAME_SIZE,
+		       basename(*target ? target : folder));
 	/* sysfs spells cciss/c0d0 as cciss!c0d0. */
 	for (char *mark = name; (mark = strchr(mark, '!'));)
 		*mark = '/';

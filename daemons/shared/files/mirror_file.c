@@ -27,8 +27,12 @@ static void path_of(const char *uuid, const char *ending, char path[PATH_SIZE])
 int mirror_file_write(const char *uuid, const char *ending, const void *bytes, size_t size)
 {
 	char path[PATH_SIZE];
+	int error;
 
 	path_of(uuid, ending, path);
+	error = atomic_file_write(path, bytes, size, ATOMIC_FILE_SHARED);
+	if (error != -ENOENT)
+		return error;
 	(void)mkdir(PROCESS_RUN_DIR, 0700);
 	(void)mkdir(DIRECTORY, 0700);
 	return atomic_file_write(path, bytes, size, ATOMIC_FILE_SHARED);
