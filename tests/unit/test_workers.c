@@ -61,9 +61,49 @@ static void an_idle_thread_is_waited_for_however_late_it_is(void **state)
 	assert_int_equal(fcntl(polled.fd, F_GETFD), -1);
 }
 
+#define LANES 20
+
+static pthread_barrier_t all_run;
+static int ended_runs;
+
+static void await_other_runs(struct work *work)
+{
+	(void)work;
+	(void)pthread_barrier_wait(&all_run);
+}
+
+static void count_run(struct work *work)
+{
+	(void)work;
+	ended_runs++;
+}
+
+/* The second round finds idle threads, and needs more. */
+static void no_lane_waits_for_runs_that_block(void **state)
+{
+	struct workers *workers = workers_new();
+	struct pollfd done = {.fd = workers_descriptor(workers), .events = POLLIN};
+	struct lane lanes[LANES] = {0};
+	struct work works[LANES];
+
+	(void)state;
+	for (int count = LANES / 2; count <= LANES; count *= 2) {
+		assert_int_equal(pthread_barrier_init(&all_run, NULL, (unsigned int)count), 0);
+		for (int i = 0; i < count; i++) {
+			works[i] = (struct work){.run = await_other_runs, .done = count_run};
+			workers_submit(workers, &lanes[i], &works[i]);
+		}
+		for (ended_runs = 0; ended_runs < count; workers_dispatch(workers))
+			assert_int_equal(poll(&done, 1, 60000), 1);
+		assert_int_equal(pthread_barrier_destroy(&all_run), 0);
+	}
+	workers_free(workers);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(no_lane_waits_for_runs_that_block),
 		cmocka_unit_test(an_idle_thread_is_waited_for_however_late_it_is),
 	};
 

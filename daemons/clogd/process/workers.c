@@ -25,13 +25,12 @@ struct workers {
 	pthread_cond_t left;  /* from threads: one less */
 	int descriptor;
 	unsigned threads;
-	unsigned idle;
+	unsigned idle;    /* threads that will look for work, also those that are just starting */
 	unsigned running; /* threads in a run, which may never return */
 	bool closing;
 	struct thread *ended;     /* to be joined */
 	struct lane *ready_first; /* lanes with work and no thread */
 	struct lane **ready_last;
-	unsigned ready;
 	struct work *done_first;
 	struct work **done_last;
 };
@@ -119,7 +118,7 @@ int workers_descriptor(const struct workers *workers)
 	return workers->descriptor;
 }
 
-/* --- in a worker's thread; all with the lock held --- */
+/* --- in a worker's thread; all with the lock held, which they may give up for a while --- */
 
 static struct lane *take_lane(struct workers *workers)
 {
@@ -127,7 +126,6 @@ static struct lane *take_lane(struct workers *workers)
 
 	if (!lane)
 		return NULL;
-	workers->ready--;
 	workers->ready_first = lane->next;
 	if (!lane->next)
 		workers->ready_last = &workers->ready_first;
@@ -145,12 +143,15 @@ static void finish(struct workers *workers, struct work *work)
 		(void)eventfd_write(workers->descriptor, 1);
 }
 
+static void add_thread_if_needed(struct workers *workers);
+
 static void run_lane(struct workers *workers, struct lane *lane)
 {
 	while (lane->first && !workers->closing) {
 		struct work *work = lane->first;
 
 		lane->first = work->next;
+		add_thread_if_needed(workers);
 		workers->running++;
 		pthread_mutex_unlock(&workers->lock);
 		work->run(work);
@@ -184,6 +185,8 @@ static void *worker_run(void *argument)
 	struct workers *workers = thread->workers;
 
 	pthread_mutex_lock(&workers->lock);
+	thread->id = pthread_self();
+	workers->idle--;
 	do {
 		struct lane *lane;
 
@@ -198,20 +201,38 @@ static void *worker_run(void *argument)
 	return NULL;
 }
 
-/* --- in the loop's thread --- */
-
-/* With the lock held: a thread that has ended is one that has given it back. */
-static void start_thread(struct workers *workers)
+/*
+ * Any run may block, so while a lane is ready, some thread must be about to look for it. One is enough, because that thread calls this
+ * too before its run. Most runs are short, and a new thread with its locked stack costs more than they do.
+ */
+static void add_thread_if_needed(struct workers *workers)
 {
-	struct thread *thread = memory_new(1, sizeof(*thread));
+	struct thread *thread;
+	pthread_t id;
+	int error;
 
+	if (!workers->ready_first)
+		return;
+	if (workers->idle) {
+		pthread_cond_signal(&workers->wake);
+		return;
+	}
 	join_ended(workers);
+	thread = memory_new(1, sizeof(*thread));
 	thread->workers = workers;
-	if (pthread_create(&thread->id, NULL, worker_run, thread) == 0)
-		workers->threads++;
-	else
-		free(thread);
+	workers->threads++;
+	workers->idle++;
+	pthread_mutex_unlock(&workers->lock);
+	error = pthread_create(&id, NULL, worker_run, thread);
+	pthread_mutex_lock(&workers->lock);
+	if (!error)
+		return;
+	workers->threads--;
+	workers->idle--;
+	free(thread);
 }
+
+/* --- in the loop's thread --- */
 
 void workers_submit(struct workers *workers, struct lane *lane, struct work *work)
 {
@@ -226,11 +247,8 @@ void workers_submit(struct workers *workers, struct lane *lane, struct work *wor
 		lane->next = NULL;
 		*workers->ready_last = lane;
 		workers->ready_last = &lane->next;
-		workers->ready++;
 	}
-	if (workers->ready > workers->idle)
-		start_thread(workers);
-	pthread_cond_signal(&workers->wake);
+	add_thread_if_needed(workers);
 	pthread_mutex_unlock(&workers->lock);
 }
 
