@@ -67,6 +67,7 @@ static struct {
 	uint32_t unchanged;  /* a node whose table nobody changes */
 	bool busy;           /* somebody else is about all devices */
 	const char *cause;   /* of that; NULL: somebody else changes the device */
+	int look_error;
 	unsigned int growth; /* regions that new tables have beyond REGIONS */
 	bool is_labelled;
 } lab;
@@ -279,7 +280,7 @@ static void run_job(const struct job *job)
 	if (job->call == LOOK) {
 		machine->looks++;
 		machine->touched |= (uint16_t)~job->offline;
-		engine_legs_seen(engine, lab.harness->now_ms, HARNESS_UUID, 0, &sight);
+		engine_legs_seen(engine, lab.harness->now_ms, HARNESS_UUID, lab.look_error, &sight);
 		return;
 	}
 	if (job->call == CHANGE && job->has_layout && job->layout.devices_id == machine->table_id &&
@@ -1254,6 +1255,20 @@ static void nobody_else_is_blamed_for_a_step_that_fails(void **state)
 	wait_ms(2000);
 	assert_true(change_waits_for(2, "somebody else"));
 	lab.busy = false;
+	wait_ms(2000);
+	assert_all_have(1, 0, false);
+	finish();
+}
+
+static void a_look_that_fails_is_named_and_repeated(void **state)
+{
+	(void)state;
+	start(DISK);
+	lab.look_error = -ENOMEM;
+	fail_leg(1, 1);
+	wait_ms(3000);
+	assert_non_null(strstr(harness_node(lab.harness, 1)->reports, strerror(ENOMEM)));
+	lab.look_error = 0;
 	wait_ms(2000);
 	assert_all_have(1, 0, false);
 	finish();
@@ -3756,6 +3771,7 @@ int main(void)
 		cmocka_unit_test(a_failure_with_former_legs_does_not_delay_the_next_table),
 		cmocka_unit_test(a_device_that_stays_busy_is_reported_once),
 		cmocka_unit_test(nobody_else_is_blamed_for_a_step_that_fails),
+		cmocka_unit_test(a_look_that_fails_is_named_and_repeated),
 		cmocka_unit_test(the_status_names_only_the_node_that_all_wait_for),
 		cmocka_unit_test(a_node_that_cannot_read_the_log_device_follows_without_it),
 		cmocka_unit_test(a_log_in_memory_is_not_called_a_device_that_works),

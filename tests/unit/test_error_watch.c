@@ -19,7 +19,8 @@ static struct world {
 		char name[32]; /* empty: there is none with this number */
 		uint32_t events;
 	} devices[DEVICES];
-	int list_error, helper_error;
+	int list_error;
+	unsigned int helper_failures;
 	unsigned int pauses;
 	struct work *submitted;
 	char asked[256]; /* the names of each run of the helper, in brackets */
@@ -82,7 +83,7 @@ int device_helper_ask(const struct helper_request *request, struct bytes_buffer 
 			    request->names[i]);
 	text_append(world.asked, sizeof(world.asked), "]");
 	bytes_put_raw(answer, &(struct device_entry){.uuid = "uuid"}, sizeof(struct device_entry));
-	return world.helper_error;
+	return world.helper_failures && world.helper_failures-- ? -ENOMEM : 0;
 }
 
 void workers_submit(struct workers *workers, struct lane *lane, struct work *work)
@@ -166,15 +167,16 @@ static void removed_and_renamed_devices_are_checked(void **state)
 	assert_string_equal(event(), "[other m10 m11]");
 }
 
-static void a_failed_check_is_repeated_at_the_next_event(void **state)
+static void a_failed_check_is_repeated_without_another_event(void **state)
 {
 	(void)state;
 	world.devices[10].events++;
-	world.helper_error = -ENOMEM;
-	assert_string_equal(event(), "[m10]");
-	world.helper_error = 0;
-	assert_string_equal(event(), "[m10]");
+	world.helper_failures = 2;
+	assert_string_equal(event(), "[m10][m10][m10]");
 	assert_string_equal(event(), "");
+	world.helper_failures = 1;
+	error_watch_check_all(world.watch);
+	assert_string_equal(run_all(), "[][]");
 }
 
 static void all_are_checked_without_a_list_or_on_request(void **state)
@@ -206,7 +208,7 @@ int main(void)
 		TEST(only_devices_with_events_are_checked),
 		TEST(only_a_node_with_many_devices_pauses_between_checks),
 		TEST(removed_and_renamed_devices_are_checked),
-		TEST(a_failed_check_is_repeated_at_the_next_event),
+		TEST(a_failed_check_is_repeated_without_another_event),
 		TEST(all_are_checked_without_a_list_or_on_request),
 	};
 

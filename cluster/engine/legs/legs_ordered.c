@@ -234,6 +234,7 @@ static void hear_health(struct engine *engine, struct legs_watch *watch, bool fa
 	if (!state || !state->devices_id)
 		return;
 	if (failed) {
+		watch->log.failed_id = state->devices_id;
 		legs_raise_alarm(engine, watch);
 	} else if (watch->log.has_failed) {
 		legs_end_alarm(watch);
@@ -248,7 +249,17 @@ void legs_log_health_changed(struct engine *engine, const char *uuid)
 	const struct regionlog *state = replica_find(engine->replica, uuid);
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
 
-	if (watch && watch->log.has_failed != state->failed)
+	if (!watch)
+		return;
+	if (state->failed)
+		watch->log.failed_id = state->devices_id;
+	/* The first table with other legs has ended the failure. No kernel was told of it under such a table, so none needs a reload. */
+	if (watch->log.has_failed && watch->log.failed_id != state->devices_id) {
+		legs_end_alarm(watch);
+		legs_decide_now(engine, watch);
+		watch->log.has_failed = false;
+	}
+	if (watch->log.has_failed != state->failed)
 		hear_health(engine, watch, state->failed);
 }
 

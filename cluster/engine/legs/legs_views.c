@@ -2,6 +2,7 @@
 /* This node has its disks looked at, reports its view to the others, and collects theirs. */
 #include "cluster/engine/legs/legs_internal.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "cluster/engine/legs/legs.h"
@@ -9,6 +10,7 @@
 #include "cluster/engine/legs/legs_silent.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/state/record/wire_legs.h"
+#include "common/device_gone.h"
 #include "common/memory.h"
 #include "common/planted.h"
 
@@ -148,6 +150,19 @@ static bool is_look_void(const struct legs_watch *watch, const struct mirror_rec
 		sight->failing & watch->look.unused & legs_places_in_use(&record->entry.layout));
 }
 
+/* Nothing else may ask for a look again, and writes may be waiting for this one. -ENODATA: the table is not one that clogd changes. */
+static void follow_failed_look(struct engine *engine, struct legs_watch *watch, int result)
+{
+	int error = result == DEVICE_GONE || result == -ENODATA ? 0 : result;
+
+	if (error && error != watch->look.error)
+		node_report(engine, REPORT_WARNING, "%s: cannot check its disks: %s; trying again",
+			    node_log_name(watch->uuid), strerror(-error));
+	if (error)
+		legs_look_at(engine, watch, engine->now_ms + LEGS_AGAIN_MS);
+	watch->look.error = error;
+}
+
 void legs_seen(struct engine *engine, const char *uuid, int result, const struct legs_sight *sight)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
@@ -158,6 +173,7 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 		return;
 	watch->look.is_running = false;
 	watch->look.failing = 0;
+	follow_failed_look(engine, watch, result);
 	if (result == 0 && sight->table_id && is_look_void(watch, record, sight)) {
 		legs_look_at(engine, watch, engine->now_ms);
 	} else if (result == 0 && sight->table_id) {

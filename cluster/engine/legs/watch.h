@@ -25,6 +25,7 @@ struct legs_look {
 	uint64_t change_serial; /* when it started */
 	uint32_t configured_id; /* of the record then; 0: it had no entry */
 	bool must_report; /* the server waits for this node's view, even if that has not changed */
+	int error;        /* of the last one */
 	uint16_t unused;  /* legs that were out of use when it started */
 	uint16_t skipped; /* disks that it leaves out, because they are offline */
 	uint16_t failing; /* at the last look, or with errors that keep coming back */
@@ -115,7 +116,8 @@ struct legs_history {
 /* legs_ordered.c: the log device. */
 struct legs_log {
 	bool has_failed; /* since the last change: the kernel may hold writes until it has another table */
-	bool is_in_doubt; /* from legs_doubt_logs() until a node attaches */
+	uint32_t failed_id; /* the device-set number under which it was last seen to fail */
+	bool is_in_doubt;   /* from legs_doubt_logs() until a node attaches */
 };
 
 /* legs_watch.c: requests to stack/. */

@@ -25,6 +25,7 @@ struct error_watch {
 
 	/* While it is busy, these are the worker's. */
 	bool checks_all;
+	bool has_failed;
 	uint64_t listed_ms;
 	struct event_counts checked; /* as they were before the last check that succeeded */
 	struct event_counts now;
@@ -54,8 +55,11 @@ static void run(struct work *work)
 
 	if (count > NAMES_MAX)
 		names[0] = NULL;
-	if (count && device_helper_ask(&request, &watch->found))
+	watch->has_failed = count && device_helper_ask(&request, &watch->found);
+	if (watch->has_failed) {
+		clock_pause_ms(PAUSE_MAX_MS);
 		return;
+	}
 	watch->checked = watch->now;
 	watch->now = former;
 }
@@ -69,7 +73,9 @@ static void done(struct work *work)
 		watch->settings.failed(watch->settings.context, found[i].uuid);
 	bytes_free(&watch->found);
 	watch->is_busy = false;
-	if (watch->wants_another)
+	/* A kernel that holds writes raises no further event. */
+	watch->wants_all |= watch->has_failed && watch->checks_all;
+	if (watch->wants_another || watch->has_failed)
 		error_watch_event(watch);
 }
 

@@ -79,6 +79,9 @@ void logfailure_answer_unheld(struct engine *engine, struct locallog *log)
 void logfailure_follow(struct engine *engine, struct locallog *log)
 {
 	const struct regionlog *state = locallog_state(engine, log);
+	/* While the legs change, no table is active. */
+	const struct instance *table = log->active ? log->active : log->instances;
+	bool is_on_legs = table && table->is_on_legs;
 
 	if (!state || state->failed == log->tables->has_failed)
 		return;
@@ -86,7 +89,7 @@ void logfailure_follow(struct engine *engine, struct locallog *log)
 	legs_log_health_changed(engine, log->uuid);
 	if (state->failed)
 		log->tables->failed_ms = engine->now_ms;
-	if (state->failed && log->active && log->active->is_on_legs) {
+	if (state->failed && is_on_legs) {
 		node_report(engine, REPORT_ERROR,
 			    "%s: the log cannot be written to all legs; writes wait until %s",
 			    node_log_name(log->uuid),
@@ -102,7 +105,6 @@ void logfailure_follow(struct engine *engine, struct locallog *log)
 				    : "reload its table");
 	} else if (state->type == LOG_TYPE_DISK) {
 		node_report(engine, REPORT_NOTICE, "%s: %s", node_log_name(log->uuid),
-			    log->active && log->active->is_on_legs ? "the log can be written again"
-								   : "log device works again");
+			    is_on_legs ? "the log can be written again" : "log device works again");
 	}
 }
