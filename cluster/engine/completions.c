@@ -19,6 +19,9 @@ static void loaded(struct engine *engine, const struct disk_finished *job)
 	case LOAD_FOR_ATTACH:
 		attach_loaded(engine, job->log);
 		break;
+	case LOAD_IS_NEEDLESS:
+		attach_begin(engine, job->log, job->log->active);
+		break;
 	case LOAD_FOR_RECHECK:
 		logdisk_recheck_loaded(engine, job->log);
 		logdisk_void_loaded_slots(engine, job->log);

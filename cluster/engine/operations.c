@@ -214,7 +214,9 @@ static void follow_disk(struct engine *engine, struct locallog *log, uint32_t or
 	/* A vote may have replaced this very device, which then has to tell that to nodes that are away. */
 	if (op->kind == OP_PROPOSAL)
 		logdisk_note_changed(engine, log);
-	if ((foreign || is_found) && outcome->bits_changed)
+	if (op->kind == OP_FOUND && outcome->bits_changed)
+		logdisk_rewrite_regions(engine, log, op->marked);
+	else if ((foreign || is_found) && outcome->bits_changed)
 		logdisk_rewrite(engine, log, outcome->changed_from);
 	if (foreign && is_waited_for(op))
 		logdisk_others_wait(engine, log, op->kind == OP_ATTACH || op->kind == OP_REJOIN);

@@ -12,6 +12,8 @@
 /* Marks that are in a slot wait this long for others, or until there are so many: a slot has room for four times as many. */
 #define DELAY_MS   80
 #define DELAY_BITS (DISKSLOTS_REGIONS_MAX / 4)
+/* The list of changed blocks is searched for each change. Beyond this length, a range takes the rest. */
+#define SINGLE_BLOCKS_MAX 4096
 
 struct logdisk *logdisk_new(void)
 {
@@ -200,6 +202,26 @@ void logdisk_rewrite(struct engine *engine, struct locallog *log, uint64_t regio
 	log->disk->write_at_ms = engine->now_ms;
 }
 
+void logdisk_rewrite_regions(struct engine *engine, struct locallog *log,
+			     const struct regionset *regions)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+	uint64_t region = regionset_next(regions, 0);
+
+	if (!state)
+		return;
+	while (region < state->region_count && log->disk->changed_count < SINGLE_BLOCKS_MAX) {
+		uint64_t block = disklog_block_of_region((uint32_t)region, LOGDISK_BLOCK_BYTES);
+		uint64_t first, end;
+
+		changed_block(engine, log, block, replica_position(engine->replica), true);
+		disklog_block_regions(block, LOGDISK_BLOCK_BYTES, state->region_count, &first,
+				      &end);
+		region = regionset_next(regions, end);
+	}
+	logdisk_rewrite(engine, log, region);
+}
+
 void logdisk_rewrite_unknown(struct engine *engine, struct locallog *log)
 {
 	/*
@@ -361,7 +383,7 @@ void logdisk_reset(struct locallog *log)
 	disk->resume_position = 0;
 	/* Another state has other positions, and nobody was told of these yet. */
 	disk->changed_position = disk->told_position = disk->heard_position = 0;
-	disk->urgent = disk->header_is_last = false;
+	disk->urgent = disk->header_is_last = disk->skips_bitmap = false;
 	disk->others_first = disk->others_last = 0;
 	disk->write_at_ms = UINT64_MAX;
 	disk->repeat_at_ms = UINT64_MAX;
@@ -390,16 +412,32 @@ static void adopt_loaded_slots(struct engine *engine, struct locallog *log)
 	disk->in_slots = NULL;
 	disk->regions_before_slots = diskslots_regions_before(&disk->loaded_slots);
 	disk->slots_ended = replica_position(engine->replica);
-	logdisk_rewrite(engine, log, regionset_next(regions, 0));
+	logdisk_rewrite_regions(engine, log, regions);
 	logdisk_order_found(engine, log, regions, log->active->args.region_count);
+}
+
+/* Any copy on a leg may be new, or damaged. But after a leg has failed, writes wait, and the other copies were in use until now. */
+static void rewrite_copies(struct engine *engine, struct locallog *log)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+	const struct regionset *dirty;
+
+	if (!state || !log->disk->skips_bitmap) {
+		logdisk_rewrite(engine, log, 0);
+		return;
+	}
+	for (size_t i = 0; (dirty = regionlog_dirty_set(state, i)); i++)
+		logdisk_rewrite_regions(engine, log, dirty);
 }
 
 void logdisk_attached(struct engine *engine, struct locallog *log, bool is_first,
 		      uint64_t changed_from)
 {
 	if (is_first) {
-		/* Any copy on a leg may be new, or damaged. */
-		logdisk_rewrite(engine, log, log->active->is_on_legs ? 0 : changed_from);
+		if (log->active->is_on_legs)
+			rewrite_copies(engine, log);
+		else
+			logdisk_rewrite(engine, log, changed_from);
 		adopt_loaded_slots(engine, log);
 	} else {
 		logdisk_rewrite_unknown(engine, log);

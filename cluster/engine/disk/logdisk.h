@@ -28,6 +28,9 @@ void logdisk_changed_in_slot(struct engine *engine, struct locallog *log, uint32
 void logdisk_end_delay(struct locallog *log);
 /* All blocks from that of `region` on, and the header. */
 void logdisk_rewrite(struct engine *engine, struct locallog *log, uint64_t region);
+/* The blocks of these regions, and the header. */
+void logdisk_rewrite_regions(struct engine *engine, struct locallog *log,
+			     const struct regionset *regions);
 /*
  * A lost writer may have written until one of these, however long that takes. So its blocks are written again, and after a
  * fencing the regions that only it had marked are resynced again. A node that is back reports its marks itself.
@@ -138,7 +141,8 @@ void logdisk_content_free(struct logdisk_content *content);
 enum load_step {
 	LOAD_GOES_ON,
 	LOAD_FOR_ATTACH,  /* it is read, or cannot be: nothing is in sync then */
-	LOAD_FOR_RECHECK, /* the same; what could not be read is its matter */
+	LOAD_IS_NEEDLESS, /* another node has attached meanwhile, so the cluster's state counts */
+	LOAD_FOR_RECHECK, /* it is read, or cannot be, which is the recheck's matter */
 };
 enum load_step logdisk_load_piece(struct engine *engine, const struct disk_finished *read);
 /* Of a read from the log's beginning: the copy whose header counts, or a blank one if all are damaged. */

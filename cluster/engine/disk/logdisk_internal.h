@@ -142,8 +142,9 @@ struct logdisk {
 	size_t stamped_copy_count;
 	/* The bitmap shows what legs miss under the record of this epoch; 0: it does not. */
 	uint64_t loaded_missed_epoch;
-	bool is_loaded_former;         /* it was written under the table before this one */
-	bool is_loaded_ours;           /* it was written under the cluster's present state */
+	bool is_loaded_former; /* it was written under the table before this one */
+	bool is_loaded_ours;   /* it was written under the cluster's present state */
+	bool skips_bitmap;     /* only its first piece was read, because the state tells the rest */
 	struct diskslots loaded_slots; /* as its header says */
 	struct regionset *in_slots;    /* what they name; NULL: they were not read */
 };

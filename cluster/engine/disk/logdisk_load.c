@@ -91,7 +91,7 @@ void logdisk_load(struct engine *engine, struct locallog *log)
 	logdisk_stop_loading(engine, log);
 	log->disk->load_part = PART_BITMAP;
 	log->disk->load_offset = log->disk->loaded_missed_epoch = 0;
-	log->disk->is_loaded_ours = false;
+	log->disk->is_loaded_ours = log->disk->skips_bitmap = false;
 	log->disk->loaded = (struct logdisk_content){
 		.unsynced = regionset_new(),
 		.generation = replica_generation(engine->replica, log->uuid),
@@ -396,6 +396,32 @@ static void take_copy(struct engine *engine, struct locallog *log, const uint8_t
 	}
 }
 
+/* The log was written from the cluster's present state, and a leg is missing. */
+static bool is_state_more_exact(const struct engine *engine, const struct locallog *log)
+{
+	const struct mirror_record *record = legs_missed_on_log(engine, log->uuid, log->active);
+	const struct regionlog *state = locallog_state(engine, log);
+
+	return log->active->is_on_legs && record && legs_any_missing(record) &&
+	       log->disk->is_loaded_ours && state && state->region_size_sectors &&
+	       state->region_count >= log->disk->loaded.valid_count;
+}
+
+/*
+ * A leg has just gone out of use, and writes wait for this load. The daemons know all that the bitmap could tell, and each remaining
+ * leg has a copy that was in use until now.
+ */
+static bool can_skip_bitmap(const struct engine *engine, const struct locallog *log)
+{
+	const struct logdisk *disk = log->disk;
+	uint64_t region_count = log->active->args.region_count;
+
+	return disk->recheck == RECHECK_NONE && disk->is_loaded_former &&
+	       is_state_more_exact(engine, log) && disk->loaded.valid_count == region_count &&
+	       disk->loaded_copy_count == log->active->area_count &&
+	       legs_missed_on_log(engine, log->uuid, log->active)->missed_from >= region_count;
+}
+
 static bool has_part(const struct locallog *log, enum load_part part)
 {
 	if (part == PART_SLOTS)
@@ -410,8 +436,9 @@ static bool advance(struct locallog *log, uint64_t size)
 
 	if (disk->load_part == PART_BITMAP) {
 		disk->load_offset += size;
-		if (disk->load_offset <
-		    disklog_size_bytes(log->active->args.region_count, log->active->block_bytes))
+		if (!disk->skips_bitmap &&
+		    disk->load_offset < disklog_size_bytes(log->active->args.region_count,
+							   log->active->block_bytes))
 			return true;
 	}
 	while (disk->load_part < PART_MAPS)
@@ -437,6 +464,7 @@ static int take_piece(struct engine *engine, const struct disk_finished *read)
 		if (!check_copies(engine, read))
 			return -EUCLEAN;
 		choose_copies(engine, read);
+		disk->skips_bitmap = can_skip_bitmap(engine, read->log);
 	}
 	keep_readable(read, data);
 	for (size_t i = 0; i < disk->loaded_copy_count; i++)
@@ -450,14 +478,10 @@ static int take_piece(struct engine *engine, const struct disk_finished *read)
  */
 static void leave_out_missed(const struct engine *engine, struct locallog *log)
 {
-	const struct mirror_record *record = legs_missed_on_log(engine, log->uuid, log->active);
 	const struct regionlog *state = locallog_state(engine, log);
 	struct logdisk *disk = log->disk;
 	const struct regionset *set;
 
-	if (!record || !legs_any_missing(record) || !disk->is_loaded_ours || !state ||
-	    !state->region_size_sectors || state->region_count < disk->loaded.valid_count)
-		return;
 	regionset_clear(disk->loaded.unsynced);
 	for (size_t i = 0; (set = regionlog_dirty_set(state, i)); i++)
 		regionset_add_all(disk->loaded.unsynced, set);
@@ -473,8 +497,18 @@ static void take_missed(struct engine *engine, struct locallog *log)
 
 	legs_learn_missed(engine, log->uuid, log->active, disk->loaded_missed_epoch,
 			  disk->loaded.unsynced, disk->loaded.valid_count);
-	if (log->active->is_on_legs)
+	if (is_state_more_exact(engine, log))
 		leave_out_missed(engine, log);
+}
+
+/* All nodes begin to read when the legs change, and the rest of a large bitmap would keep this node's writes waiting. */
+static bool is_overtaken(const struct engine *engine, const struct locallog *log)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	return log->disk->recheck == RECHECK_NONE && log->disk->load_part == PART_BITMAP &&
+	       log->disk->load_offset > 0 && instance_is_attaching(log->active) && state &&
+	       regionlog_any_attached(state);
 }
 
 enum load_step logdisk_load_piece(struct engine *engine, const struct disk_finished *read)
@@ -488,11 +522,17 @@ enum load_step logdisk_load_piece(struct engine *engine, const struct disk_finis
 		disk->load_error = take_piece(engine, read);
 	if (read->result.result == -EAGAIN ||
 	    (!disk->load_error && advance(log, (uint64_t)read->result.result))) {
+		if (is_overtaken(engine, log))
+			return LOAD_IS_NEEDLESS;
 		read_piece(engine, log);
 		return LOAD_GOES_ON;
 	}
 	if (disk->recheck == RECHECK_READING)
 		return LOAD_FOR_RECHECK;
+	if (!disk->load_error && disk->skips_bitmap && !can_skip_bitmap(engine, log)) {
+		logdisk_load(engine, log);
+		return LOAD_GOES_ON;
+	}
 	if (!disk->load_error) {
 		take_missed(engine, log);
 		return LOAD_FOR_ATTACH;
@@ -504,5 +544,6 @@ enum load_step logdisk_load_piece(struct engine *engine, const struct disk_finis
 		    strerror(-disk->load_error));
 	regionset_clear(disk->loaded.unsynced);
 	disk->loaded.valid_count = 0;
+	disk->skips_bitmap = false;
 	return LOAD_FOR_ATTACH;
 }

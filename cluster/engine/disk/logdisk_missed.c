@@ -36,13 +36,16 @@ void logdisk_missed_note(const struct locallog *log, uint8_t *block)
 static void show(struct engine *engine, struct locallog *log)
 {
 	struct logdisk_missed *missed = &log->disk->missed;
+	const struct mirror_record *record = legs_missed_on_log(engine, log->uuid, log->active);
 	uint64_t serial = legs_missed_serial(engine, log->uuid);
 	bool may_lack_bits = missed->state != MISSED_SHOWN || missed->serial != serial;
 
-	if (may_lack_bits && legs_missed_on_log(engine, log->uuid, log->active))
-		logdisk_rewrite(engine, log, 0);
-	else if (missed->state > MISSED_SHOWN)
+	if (may_lack_bits && record) {
+		logdisk_rewrite_regions(engine, log, record->missed);
+		logdisk_rewrite(engine, log, record->missed_from);
+	} else if (missed->state > MISSED_SHOWN) {
 		logdisk_note_changed(engine, log);
+	}
 	missed->state = MISSED_SHOWN;
 	missed->serial = serial;
 }

@@ -177,13 +177,16 @@ static void finish_round(struct engine *engine, struct locallog *log)
 	size_t kept = 0;
 
 	bool is_done = !disk->round_failed && !disk->round_again;
-	bool owes_slots = false; /* the bitmap may still lack marks that they have */
+	/* The header vouches for what was rewritten, and voids the slots, whose marks the bitmap may still lack. */
+	uint64_t before_header =
+		disk->slots_ended > disk->rewrite_last ? disk->slots_ended : disk->rewrite_last;
+	bool owes_bits = false;
 
 	for (size_t i = 0; i < disk->changed_count; i++) {
 		bool is_spared = disk->round_spares_header && disk->changed[i].block == 0;
 
-		if (!disk->changed[i].writing && disk->changed[i].first_dirty <= disk->slots_ended)
-			owes_slots = true;
+		if (!disk->changed[i].writing && disk->changed[i].first_dirty <= before_header)
+			owes_bits = true;
 		if (disk->changed[i].writing && is_done && !is_spared)
 			continue;
 		disk->changed[kept] = disk->changed[i];
@@ -196,7 +199,7 @@ static void finish_round(struct engine *engine, struct locallog *log)
 		disk->backup.written_hash = 0;
 	if (is_done && disk->round_spares_header) {
 		logdisk_owe_header(disk);
-		disk->header_is_last = disk->rewrite_block < disk->rewrite_end || owes_slots;
+		disk->header_is_last = disk->rewrite_block < disk->rewrite_end || owes_bits;
 	}
 	if (disk->changed_count > 0 || disk->rewrite_block < disk->rewrite_end)
 		disk->urgent = !disk->round_failed;

@@ -170,3 +170,41 @@ def log_area_fails_or_is_damaged(lab: Lab) -> None:
     mirror.up()
     assert_got_the_difference(mirror)
     assert lab.disks.read("leg0", BITMAP, 32) == lab.disks.read("leg1", BITMAP, 32)
+
+
+def bytes_moved(lab: Lab, disk: str) -> int:
+    """Read and written by all nodes."""
+    lines = lab.each(lambda node: node.run(f"cat /sys/dev/block/$(stat -L -c %Hr:%Lr /dev/mapper/d{disk})/stat").out.split())
+    return sum(int(line[2]) + int(line[6]) for line in lines) * 512
+
+
+@scenario(**NEEDS | {"nodes": 2, "disks": dict.fromkeys(LEGS, "512G")})
+def failing_leg_of_a_large_mirror_costs_no_whole_bitmap(lab: Lab) -> None:
+    """The bitmap has 16 MiB. Only the blocks of what the leg misses are written, and they are enough after a power failure."""
+    far_apart = [gigabytes << 30 for gigabytes in (1, 100, 300, 500)]
+
+    def write(node: Node, offsets: Sequence[int]) -> None:
+        for offset in offsets:
+            node.run(f"dd if=/dev/urandom of={mirror.path} bs=4k seek={offset // 4096} count=1 oflag=direct")
+
+    start_daemons_anew(lab, lasting_state, SOON)
+    connect_all(lab)
+    mirror = LabelledMirror(lab).create("--nosync", "--region-size", "4K")
+    write(lab[1], far_apart)
+    mirror.wait_complete()
+    lab.each(lambda node: node.dm_fail("dleg0"))
+    before = bytes_moved(lab, "leg1")
+    write(lab[2], far_apart[:2])
+    wait_degraded(mirror)
+    write(lab[1], far_apart[2:])
+    moved = bytes_moved(lab, "leg1") - before
+    lab.note(f"{moved / MB:.1f} MiB were read and written")
+    assert moved < 8 * MB
+    lose_power(lab, LEGS)
+    mirror.up()
+    mirror.wait_complete()
+    assert 0 < copied(mirror) < 10000
+    data_offset = MB + next(disk["data_offset"] for disk in lab[1].clogctl("examine", "--json")["disks"])
+    for offset in far_apart:
+        first, second = (lab.disks.read(leg, data_offset + offset, 4096) for leg in LEGS)
+        assert first == second and any(first), offset
