@@ -37,7 +37,7 @@ enum helper_action {
 	HELPER_USE,      /* resumes the mirror */
 	HELPER_ADVANCE,  /* advances the generation of its labels */
 
-	/* Takes `uuid`, `serial`, `proposal` and `record`. Prepares for the proposal, and answers with a vote. */
+	/* Takes `uuid`, `serial`, `proposal` and `record`. Prepares for the proposal, and answers with a helper_vote. */
 	HELPER_VOTE,
 	/* Takes `uuid` and `record`. Finds out which change clogd has to propose, and answers with a helper_auto_repair. */
 	HELPER_AUTO_REPAIR,
@@ -109,6 +109,11 @@ struct helper_legs {
  * wait for its end (runtime/loop/removals.h).
  */
 #define HELPER_ABANDONED (-ENOLINK)
+
+struct helper_vote {
+	struct vote vote;
+	bool has_staged_table; /* the daemon has to adopt that table (next_table.h), or else to refuse */
+};
 
 struct helper_auto_repair {
 	struct auto_repair repair;

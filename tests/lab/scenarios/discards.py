@@ -91,6 +91,11 @@ def mirror_without_labels_takes_no_discards(lab: Lab) -> None:
     assert takes_discards(node, "other")
     node.dm_remove("plain")
     node.dm_remove("other")
+    # Too long for the names of lower devices.
+    long_name = "n" * 120
+    node.mirror_create(long_name, "long", legs=["/dev/mapper/dleg0", "/dev/mapper/dleg1"], log="clustered-core")
+    await_refusal(node, long_name)
+    node.dm_remove(long_name)
 
     mirror = ManagedMirror(lab, logdev="/dev/mapper/dlog").create()
     wait_well(mirror)

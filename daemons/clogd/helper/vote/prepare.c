@@ -53,21 +53,23 @@ static bool dispatch(const struct prepare_request *request, struct vote *vote)
 
 int prepare_vote(const struct helper_request *asked)
 {
+	struct helper_vote answer = {0};
+	struct vote *vote = &answer.vote;
 	struct prepare_request request = {.uuid = asked->uuid,
 					  .serial = asked->serial,
 					  .proposal = asked->proposal,
-					  .record = &asked->record};
-	struct vote vote = {0};
+					  .record = &asked->record,
+					  .has_staged_table = &answer.has_staged_table};
 	char reason[VOTE_REASON_SIZE];
 
 	(void)alarm(asked->proposal->timeout_ms / 1000 + 1);
 	request.json = json_tokener_parse(asked->proposal->text);
-	vote.agrees = json_object_is_type(request.json, json_type_object)
-			      ? dispatch(&request, &vote)
-			      : vote_refuse(&vote, "its clogd cannot read the request");
+	vote->agrees = json_object_is_type(request.json, json_type_object)
+			       ? dispatch(&request, vote)
+			       : vote_refuse(vote, "its clogd cannot read the request");
 	json_object_put(request.json);
-	printable_copy(reason, sizeof(reason), vote.agrees ? "" : vote.reason);
-	memcpy(vote.reason, reason, sizeof(reason));
-	helper_answer(&vote, sizeof(vote));
+	printable_copy(reason, sizeof(reason), vote->agrees ? "" : vote->reason);
+	memcpy(vote->reason, reason, sizeof(reason));
+	helper_answer(&answer, sizeof(answer));
 	return 0;
 }

@@ -320,6 +320,7 @@ static bool stage_table(const struct preparation *preparation)
 			    : stage_next_table(preparation->request->serial, &preparation->mirror,
 					       &preparation->text, &preparation->found);
 
+	*preparation->request->has_staged_table = !preparation->mirror.is_from_record;
 	return !error ||
 	       vote_refuse(preparation->vote, "the new table cannot be made: %s", strerror(-error));
 }

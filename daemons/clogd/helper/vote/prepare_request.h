@@ -14,6 +14,7 @@ struct prepare_request {
 	const struct own_record *record; /* of the mirror with that uuid, when the vote began */
 	const struct proposal *proposal;
 	struct json_object *json; /* its text; it comes from another node, and must be checked */
+	bool *has_staged_table;   /* of the answer */
 };
 
 /* Returns whether this node agrees; if not, it gives the reason with vote_refuse(). It must not print. */

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/state/label/label.h"
 #include "common/memory.h"
 #include "daemons/clogd/control/json_add.h"
 #include "daemons/clogd/devices/device_helper.h"
@@ -94,14 +93,15 @@ struct preparation {
 	struct runtime *runtime;
 	struct helper_request request; /* owns its record */
 	struct proposal proposal;
-	struct vote vote;
+	struct helper_vote answer;
 };
 
 static void run(struct work *work)
 {
 	struct preparation *preparation = (struct preparation *)work;
-	struct vote *vote = &preparation->vote;
-	int error = device_helper_ask_one(&preparation->request, vote, sizeof(*vote));
+	struct vote *vote = &preparation->answer.vote;
+	int error = device_helper_ask_one(&preparation->request, &preparation->answer,
+					  sizeof(preparation->answer));
 
 	if (error)
 		vote->agrees = vote_refuse(vote, "clogd's helper process has failed: %s",
@@ -124,29 +124,20 @@ static void note_latest(struct runtime *runtime, const char *uuid, uint64_t seri
 	uuidmap_add(&runtime->redefinitions, latest->uuid, latest);
 }
 
-/* The helper stages no table for a mirror that it describes from the record. */
-static bool may_lack_table(const struct own_record *record)
-{
-	struct disk_list list;
-
-	label_list_disks(&record->disks, &list);
-	return label_is_on_all_disks(&list);
-}
-
 static void adopt_table(struct preparation *preparation)
 {
 	struct uuidmap *redefinitions = &preparation->runtime->redefinitions;
 	const struct latest *latest = uuidmap_find(redefinitions, preparation->request.uuid);
-	struct vote *vote = &preparation->vote;
+	struct vote *vote = &preparation->answer.vote;
 	int error = 0;
 
 	if (latest && latest->serial == preparation->request.serial) {
 		free(uuidmap_remove(redefinitions, preparation->request.uuid));
-		if (vote->agrees)
+		if (vote->agrees && preparation->answer.has_staged_table)
 			error = next_table_adopt(preparation->request.uuid,
 						 preparation->request.serial);
 	}
-	if (error && !(error == -ENOENT && may_lack_table(&preparation->request.record)))
+	if (error)
 		vote->agrees = vote_refuse(vote, "the new table cannot be saved in %s: %s",
 					   PROCESS_RUN_DIR, strerror(-error));
 	next_table_discard(preparation->request.uuid, preparation->request.serial);
@@ -162,7 +153,7 @@ static void done(struct work *work)
 	else /* A task may have created or removed a mirror. */
 		devices_changed(runtime->devices);
 	engine_prepared(runtime->engine, runtime_now_ms(runtime), preparation->request.uuid,
-			preparation->request.serial, &preparation->vote);
+			preparation->request.serial, &preparation->answer.vote);
 	disk_set_free(&preparation->request.record.disks);
 	free(preparation);
 }
