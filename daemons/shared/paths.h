@@ -11,6 +11,8 @@
 #define PROCESS_TABLE_LOCK PROCESS_RUN_DIR "/%s.lock"
 #define PROCESS_NODE_DIR   "/dev" /* device nodes that udev has not made yet: /run is mounted nodev */
 
-#define DM_CONTROL_PATH "/dev/mapper/control"
+/* Exists while the module dm-log-clogd is loaded. */
+#define KERNEL_MODULE_PATH "/sys/module/dm_log_clogd"
+#define DM_CONTROL_PATH    "/dev/mapper/control"
 
 #endif

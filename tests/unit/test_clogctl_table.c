@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/tables/block_device.h"
-#include "daemons/shared/start/table_line.h"
+#include "daemons/clogctl/tables/table_line.h"
 #include "tests/unit/clogctl_samples.h"
 
 #define MIB (1ULL << 20)

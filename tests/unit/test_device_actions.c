@@ -11,6 +11,7 @@
 #include "daemons/shared/dm/device_dm.h"
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/labels/device_find.h"
+#include "daemons/shared/stack/executor.h"
 
 /* As /dev/mapper has it, and as dmsetup and the Pacemaker agent were given it. */
 #define MANGLED "gr\\xc3\\xb6\\xc3\\x9fe"
@@ -48,17 +49,12 @@ int device_dm_state(const struct device_entry *entry, struct device_state *state
 	return state_error;
 }
 
-int device_dm_suspend(const struct device_entry *entry)
+int executor_renew(const char *name, enum stack_goal goal, const struct dm_table *table)
 {
-	(void)entry;
-	text_append(done, sizeof(done), "suspend, ");
-	return 0;
-}
-
-int device_dm_resume(const struct device_entry *entry)
-{
-	(void)entry;
-	text_append(done, sizeof(done), "resume");
+	assert_string_equal(name, device.name);
+	assert_int_equal(goal, STACK_GOAL_SUSPEND_RESUME);
+	assert_null(table);
+	text_append(done, sizeof(done), "suspend, resume");
 	return 0;
 }
 
@@ -101,18 +97,6 @@ int device_dm_check_devices(const struct device_entry *entry, uint32_t devices_i
 }
 
 int device_dm_errors(const struct device_entry *entry)
-{
-	(void)entry;
-	return -ENOSYS;
-}
-
-int device_dm_load_again(const struct device_entry *entry)
-{
-	(void)entry;
-	return -ENOSYS;
-}
-
-int device_dm_clear(const struct device_entry *entry)
 {
 	(void)entry;
 	return -ENOSYS;

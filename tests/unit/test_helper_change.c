@@ -21,6 +21,7 @@
 #include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/device_dm.h"
 #include "daemons/shared/dm/device_lock.h"
+#include "daemons/shared/dm/dm_top.h"
 #include "daemons/shared/dm/legs_plan.h"
 #include "daemons/shared/files/change_note.h"
 #include "daemons/shared/files/disk_set_file.h"
@@ -159,9 +160,27 @@ int dm_table_create_internal(const char *name)
 	return 0;
 }
 
-int dm_table_load_own(const char *name, const struct dm_table *table)
+/* A change of legs does none of these. */
+int dm_table_load_again(const char *name)
 {
-	return dm_table_load(name, table);
+	fail_msg("%s keeps its table", name);
+	return -EIO;
+}
+
+int dm_top_create(const char *name)
+{
+	return dm_table_load_again(name);
+}
+
+int dm_top_start(const char *name, uint32_t *cookie)
+{
+	*cookie = 0;
+	return dm_table_load_again(name);
+}
+
+int dm_top_remove(const char *name)
+{
+	return dm_table_load_again(name);
 }
 
 bool label_mirror_is_labelled(const char *uuid)

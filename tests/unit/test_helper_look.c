@@ -78,10 +78,9 @@ bool abandoned_check(const struct legs_names *names)
 	return false;
 }
 
-bool abandoned_remove(const char *mirror)
+void abandoned_remove(const struct legs_names *names)
 {
-	(void)mirror;
-	return false;
+	(void)names;
 }
 
 struct label_findings leg_labels_judge(const struct legs_request *request,

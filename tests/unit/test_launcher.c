@@ -99,7 +99,8 @@ static int ask_into(char answer[TEXT_SIZE], const char *const *arguments)
 
 	for (; *arguments; arguments++)
 		bytes_put_raw(&request, *arguments, strlen(*arguments) + 1);
-	result = launcher_run(request.data, request.size, MOST_PATIENT, &bytes);
+	result = launcher_run(request.data, request.size, MOST_PATIENT, &bytes,
+			      (struct launcher_watch){0});
 	bytes_free(&request);
 	bytes_put_u8(&bytes, '\0');
 	memcpy(answer, bytes.data, bytes.size);

@@ -131,12 +131,26 @@ static void a_change_comes_after_what_is_to_be_saved(void **state)
 		if (pending)
 			for (const char *at = "abcdefgh"; *at; at++)
 				leg_saves_add(place->saves, SAVED_LEGS, UUID, at, 1);
-		leg_saves_await(place->saves, begin_change, &change);
+		leg_saves_await(place->saves, UUID, begin_change, &change);
 		while (!change.done)
 			dispatch(place);
 		assert_int_equal(change.found, pending ? 'h' : '-');
 	}
 	save(place, SAVED_LEGS, "");
+}
+
+static void a_change_waits_for_no_other_mirror_and_no_status(void **state)
+{
+	struct place *place = *state;
+	struct change change = {.saves = place->saves};
+
+	leg_saves_add(place->saves, SAVED_LEGS, "another", "", 0);
+	leg_saves_add(place->saves, SAVED_OUTAGES, UUID, "", 0);
+	leg_saves_await(place->saves, UUID, begin_change, &change);
+	assert_true(change.done);
+	assert_true(leg_saves_hold_up(place->saves, "another"));
+	save_all(place);
+	assert_false(leg_saves_hold_up(place->saves, "another"));
 }
 
 /* As a full file system: files can be made, but not written. */
@@ -158,7 +172,7 @@ static void a_failed_save_is_told_to_the_change_and_repeated(void **state)
 	set_full(true);
 	leg_saves_add(place->saves, SAVED_LEGS, UUID, "a", 1);
 	leg_saves_add(place->saves, SAVED_LEGS, UUID, "b", 1);
-	leg_saves_await(place->saves, begin_change, &change);
+	leg_saves_await(place->saves, UUID, begin_change, &change);
 	while (!change.done)
 		dispatch(place);
 	set_full(false);
@@ -456,6 +470,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(the_last_one_stays, make_place, remove_place),
 		cmocka_unit_test_setup_teardown(a_change_comes_after_what_is_to_be_saved,
+						make_place, remove_place),
+		cmocka_unit_test_setup_teardown(a_change_waits_for_no_other_mirror_and_no_status,
 						make_place, remove_place),
 		cmocka_unit_test_setup_teardown(the_first_leg_and_a_log_in_memory_have_to_be_saved,
 						make_place, remove_place),

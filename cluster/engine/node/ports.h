@@ -299,6 +299,11 @@ struct engine_ports {
 	void (*use_legs)(void *context, const char *uuid, uint32_t configured_id,
 			 const struct legs_layout *layout);
 	/*
+	 * For the status: what one of these two waits for, such as "clogd's helper to suspend m". Valid until the next call. The port
+	 * and its result may be NULL.
+	 */
+	const char *(*describe_change)(void *context, const char *uuid);
+	/*
 	 * From now on the read device of this labelled mirror is to try the leg in that place first; -1: the first leg.
 	 * change_legs follows. Needed only by those who call engine_prefer_disk() or engine_spread_reads().
 	 */

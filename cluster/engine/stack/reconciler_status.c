@@ -121,10 +121,14 @@ static const char *cure_for_error(const struct engine *engine, const struct legs
 static const char *describe_helper(const struct engine *engine, const char *uuid)
 {
 	enum legs_readers_kind readers = legs_find_readers(engine, uuid).kind;
+	const char *step = NULL;
 
-	if (readers == READERS_NONE)
-		return "device-mapper to change the table";
-	return waits[readers == READERS_UNHEARD ? CHANGE_WAIT_UNHEARD : CHANGE_WAIT_FENCING];
+	if (readers != READERS_NONE)
+		return waits[readers == READERS_UNHEARD ? CHANGE_WAIT_UNHEARD
+							: CHANGE_WAIT_FENCING];
+	if (engine->ports.describe_change)
+		step = engine->ports.describe_change(engine->ports.context, uuid);
+	return step ? step : "device-mapper to change the table";
 }
 
 static bool is_changing(const struct legs_watch *watch)

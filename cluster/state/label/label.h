@@ -179,6 +179,14 @@ int label_record_place_of(const struct label_record *record, const char *id);
 /* The legs in use. Only those that certainly have all data count as complete. */
 struct legs_layout label_record_layout(const struct label_record *record);
 
+/* The options that a record may have. */
+#define LABELLED_UNFINISHED       "state=new" /* "clogctl create" has not ended */
+#define LABELLED_BY_PACEMAKER     "start=pacemaker"
+#define LABELLED_RESERVE          "size=reserve" /* the size includes that of LOGARGS_RESERVE */
+#define LABELLED_SPREAD_READS     "reads=spread"
+#define LABELLED_BLOCK_ON_ERROR   "log=block_on_error"
+#define LABELLED_INTEGRATED_FLUSH "log=integrated_flush"
+
 /* `option`: KEY=VALUE. */
 bool label_has_option(const struct label_record *record, const char *option);
 /* Copies the first option with that key. False: there is none. */

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/state/stack/stack.h"
-#include "common/planted.h"
 
 #include <assert.h>
 #include <errno.h>
+
+#include "cluster/state/stack/stack_goals_internal.h"
+#include "common/planted.h"
 
 uint8_t stack_readable_legs(const struct legs_entry *entry)
 {
@@ -464,6 +466,8 @@ static bool is_left_over(const struct stack_observed *observed, enum stack_role 
 struct stack_step stack_next(const struct stack_wanted *wanted,
 			     const struct stack_observed *observed, enum stack_barrier barrier)
 {
+	if (wanted->goal != STACK_GOAL_LEGS)
+		return stack_goals_next(wanted, observed, barrier);
 	if (is_left_over(observed, STACK_WRITE))
 		return step_of(STACK_REMOVE, STACK_WRITE);
 	if (is_left_over(observed, STACK_READ))
@@ -477,6 +481,10 @@ struct stack_table stack_table_to_load(const struct stack_wanted *wanted,
 				       const struct stack_observed *observed,
 				       struct stack_step step)
 {
+	if (wanted->goal == STACK_GOAL_RELOAD)
+		return observed->devices[step.role].live;
+	if (wanted->goal != STACK_GOAL_LEGS)
+		return wanted->tables[step.role];
 	return step.target == STACK_MIRROR ? *wanted_mirror(wanted)
 					   : table_of(observed, step.target);
 }
@@ -500,7 +508,9 @@ int stack_advance(struct stack_observed *observed, const struct stack_wanted *wa
 	struct stack_device *device = &observed->devices[step.role];
 
 	if (result < 0)
-		return note_failure(observed, step, result);
+		return wanted->goal == STACK_GOAL_LEGS
+			       ? note_failure(observed, step, result)
+			       : stack_goals_note_failure(observed, wanted, step, result);
 	switch (step.action) {
 	case STACK_CREATE:
 		device->exists = device->was_created = true;

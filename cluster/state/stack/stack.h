@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Decides how a node gets from the device-mapper devices that it has for a mirror to those that the layout calls for.
+ * Decides how a node gets from the device-mapper devices that it has for a mirror to those that it is to have: at a start, a stop, a
+ * reload, and a change of legs. daemons/shared/stack/executor.h performs the steps.
  *
  * A mirror is either one device, the top one, which users open. Or it is split: the top device is a delay target that sends
  * writes to the mirror target, and reads past it (daemons/shared/dm/legs_plan.h says why). A labelled mirror is always split.
  *
- * A change has two halves, with a barrier between them that the engine opens once no node uses the old layout. Before it,
+ * A change of legs has two halves, with a barrier between them that the engine opens once no node uses the old layout. Before it,
  * the new tables are loaded and the devices are suspended from the top down. After it, they are resumed from the bottom up.
  * The caller observes the devices once for each half, and then loops:
  *
@@ -84,9 +85,26 @@ struct stack_observed {
 	/* Set by stack_advance(). */
 	bool has_begun; /* with another device than the read device */
 	bool top_timed_out;
+	int failure; /* of a step after which a loaded table has to be cleared; 0: none */
+};
+
+enum stack_goal {
+	STACK_GOAL_LEGS, /* stack_wanted() */
+	/* From no device to a split mirror. The lower devices run at the barrier, and the top device behind it. */
+	STACK_GOAL_START,
+	STACK_GOAL_STOP,
+	/* These concern one device, and give way to anybody who has begun to change that device. */
+	STACK_GOAL_RELOAD, /* with the same legs */
+	STACK_GOAL_SUSPEND_RESUME,
+	STACK_GOAL_SUSPEND,
+	STACK_GOAL_RESUME,
 };
 
 struct stack_wanted {
+	enum stack_goal goal;
+	enum stack_role
+		role;     /* of the one device: STACK_TOP, or STACK_WRITE for any internal one */
+	bool holds_reads; /* a start leaves the read device suspended */
 	struct stack_table tables[STACK_ROLES]; /* STACK_NO_TABLE: there is to be no such device */
 	/* The mirror target gets the table that it has once more, so that its kernel forgets errors. */
 	bool is_reload;
@@ -115,6 +133,7 @@ enum stack_reason {
 	STACK_TABLE_REPLACED, /* the wanted table is not loaded, so the first half must be run again */
 	STACK_LACKS_DISK,     /* the layout needs a disk that is absent or foreign here */
 	STACK_GONE,           /* the top device was removed, or is no longer this mirror */
+	STACK_FAILED,         /* see stack_observed.failure */
 };
 
 struct stack_step {
@@ -128,6 +147,8 @@ struct stack_step {
 	 * a table that was refused, or that no daemon has heard of, and the other nodes may give up its legs at any time.
 	 */
 	bool needs_accepted_table;
+	unsigned int
+		patience_s; /* the step is repeated for so long while it fails, unless the device is gone */
 	enum stack_reason reason; /* STACK_WAIT */
 };
 
@@ -152,6 +173,9 @@ bool stack_is_split(const struct stack_observed *observed);
 /* `layout` NULL asks for a reload. The length is the present one, unless a redefinition has given the mirror more. */
 struct stack_wanted stack_wanted(const struct legs_layout *layout,
 				 const struct stack_observed *observed);
+/* `length_sectors`: of the mirror target. The caller has filled in `reserved_sectors` and `readable_legs`. */
+struct stack_wanted stack_wanted_at_start(uint64_t length_sectors,
+					  const struct stack_observed *observed);
 /* The mirror is split or not as wanted. If it is, it is long enough and reads the wanted legs, whatever its mirror target has. */
 bool stack_has_wanted_form(const struct stack_wanted *wanted,
 			   const struct stack_observed *observed);
@@ -167,7 +191,7 @@ struct stack_table stack_table_to_load(const struct stack_wanted *wanted,
  */
 int stack_advance(struct stack_observed *observed, const struct stack_wanted *wanted,
 		  struct stack_step step, int result);
-/* What the engine is told of a STACK_DONE or STACK_WAIT: 0, -EBUSY, -ENXIO or DEVICE_GONE. */
+/* What the engine is told of a STACK_DONE or STACK_WAIT: 0, -EBUSY, -ENXIO or DEVICE_GONE. Not for STACK_FAILED. */
 int stack_result(struct stack_step step);
 /* The device-set number that the mirror is to have. */
 uint32_t stack_wanted_id(const struct stack_wanted *wanted);

@@ -16,11 +16,11 @@
 #include "daemons/clogctl/legs/leg_name.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/start/on_node.h"
+#include "daemons/clogctl/tables/table_line.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/files/name_claim.h"
 #include "daemons/shared/paths.h"
 #include "daemons/shared/start/labelled_up.h"
-#include "daemons/shared/start/table_line.h"
 #include "daemons/shared/tasks/label_task.h"
 
 #define CHECK_S 60
@@ -242,7 +242,7 @@ static int check_nodes(struct creation *creation)
 {
 	const struct create_request *request = &creation->request;
 	struct label_task_check check = {.count = request->count};
-	int status;
+	int status = CTL_FINE;
 
 	(void)snprintf(check.name, sizeof(check.name), "%s", request->name);
 	for (size_t i = 0; i < request->count; i++) {
@@ -253,8 +253,9 @@ static int check_nodes(struct creation *creation)
 		check.disks[i].is_kept = is_kept(creation, i);
 		check.disks[i].has_signature = *request->disks[i].probe.signature.type;
 	}
-	/* The administrator is asked only about disks that no node uses. */
-	status = ask_nodes(creation, &check);
+	/* The administrator is asked only about disks that no node uses. The answer may take long, so the nodes check again below. */
+	if (creation->guard.is_dry_run || (*creation->guard.losses && !creation->guard.is_forced))
+		status = ask_nodes(creation, &check);
 	if (!status && !guard_allows(&creation->guard))
 		status = CTL_ATTENTION;
 	if (status || creation->guard.is_dry_run)

@@ -25,7 +25,7 @@ static int check_names(const struct command *command, const char *const *words, 
 	labelled_list_free(&list);
 	if (are_remembered)
 		return CTL_FINE;
-	labelled_read_cluster(&cluster);
+	(void)labelled_read_cluster(&cluster);
 	labelled_list_take(&list);
 	labelled_list_judge(&list, &cluster);
 	for (size_t i = 0; i < count && !status; i++) {

@@ -17,7 +17,7 @@ static int report(const struct label_disk *named, size_t count, bool as_json)
 	struct json_object *found;
 	int status = CTL_FINE;
 
-	labelled_read_cluster(&cluster);
+	(void)labelled_read_cluster(&cluster);
 	labelled_list_take(&list);
 	labelled_list_judge(&list, &cluster);
 	found = examine_report(&list, count ? named : NULL, count);

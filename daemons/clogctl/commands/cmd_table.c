@@ -9,7 +9,8 @@
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/start/table_start.h"
 #include "daemons/clogctl/tables/table_doubts.h"
-#include "daemons/shared/start/table_line.h"
+#include "daemons/clogctl/tables/table_line.h"
+#include "daemons/shared/paths.h"
 
 #define REASON_SIZE 512
 
@@ -223,7 +224,7 @@ static void say_corrections(const struct command *command, const char *lines)
 static int run(const struct command *command, int argc, char **argv)
 {
 	struct table_request request = {.region_size_sectors = TABLE_REGION_SIZE,
-					.keeps_marks = access(TABLE_MODULE_PATH, F_OK) == 0};
+					.keeps_marks = access(KERNEL_MODULE_PATH, F_OK) == 0};
 	struct given given = {0};
 	struct table_start start;
 	char line[TABLE_LINE_SIZE];

@@ -3,8 +3,10 @@
 
 #include "common/memory.h"
 #include "daemons/clogctl/start/on_node.h"
+#include "daemons/shared/activity.h"
 #include "daemons/shared/start/labelled_all.h"
 #include "daemons/shared/start/labelled_device.h"
+#include "daemons/shared/start/labelled_many.h"
 #include "daemons/shared/start/labelled_up.h"
 
 static const struct option options[] = {
@@ -46,6 +48,7 @@ static int start_others(const struct request *request)
 		if (mirror && (request->up.is_dry_run || labelled_device_find(mirror) == 0))
 			uuids[count++] = mirror->uuid;
 	}
+	activity_end();
 	if (count)
 		status = on_all_nodes(request->command, action, uuids, count);
 	free(uuids);
@@ -55,6 +58,7 @@ static int start_others(const struct request *request)
 static int start(struct request *request)
 {
 	struct labelled_up *up = &request->up;
+	const char *const *words;
 	int status;
 	int others;
 
@@ -74,15 +78,17 @@ static int start(struct request *request)
 	if (getenv("OCF_RESOURCE_INSTANCE"))
 		up->options.set = LABELLED_BY_PACEMAKER;
 	else if (!request->is_local)
-		up->options = (struct label_options){
-			.cleared = {LABELLED_BY_PACEMAKER, LABELLED_UNFINISHED}};
-	status = labelled_up(up, &request->list, (const char *const *)request->words,
-			     request->count);
-	if (request->is_local || (status && up->is_dry_run))
+		up->options = LABELLED_UP_BY_HAND;
+	words = (const char *const *)request->words;
+	if (request->is_all && !request->is_local && !up->is_dry_run)
+		return on_all_nodes_up_all(request->command, up, &request->list, words,
+					   request->count);
+	if (request->is_local)
+		return labelled_many_up(up, &request->list, words, request->count);
+	status = labelled_up(up, &request->list, words, request->count);
+	if (status && up->is_dry_run)
 		return status;
-	others = request->is_all && !status && !up->is_dry_run
-			 ? on_all_nodes_up_all(request->command, request->count)
-			 : start_others(request);
+	others = start_others(request);
 	return status ? status : others;
 }
 

@@ -76,7 +76,7 @@ static uint64_t this_cluster(void)
 {
 	struct label_cluster cluster;
 
-	labelled_read_cluster(&cluster);
+	(void)labelled_read_cluster(&cluster);
 	return bytes_hash(BYTES_HASH_START, cluster.name, strlen(cluster.name));
 }
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "daemons/clogctl/cli/propose.h"
+#include "daemons/clogctl/cli/waiting.h"
 #include "daemons/clogctl/disks/disk_token.h"
 #include "daemons/shared/client/start_ask.h"
 #include "daemons/shared/dm/device_dm.h"
@@ -18,6 +19,7 @@ int labelled_need_root(const struct command *command)
 {
 	if (geteuid() == 0) {
 		device_dm_init();
+		waiting_begin();
 		return 0;
 	}
 	(void)command_fail_to(command, "only root can do that");

@@ -1,24 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogctl/start/on_node.h"
 
+#include <errno.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "daemons/clogctl/cli/propose.h"
+#include "daemons/shared/start/labelled_many.h"
 
 /* Each task scans the disks once, so it gets as many words as its text has room for. */
 #define WORDS_BYTES (PROPOSAL_TEXT_SIZE * 3 / 4)
 #define TASK_S      90
 #define MIRROR_S    4 /* more for each mirror */
 
-static int ask_nodes(const struct command *command, enum on_node_action action,
-		     const char *const *words, size_t count, size_t mirrors)
+/* Takes over `task`. */
+static int ask_nodes(const struct command *command, struct json_object *task, size_t mirrors)
 {
-	struct json_object *task = node_task_encode(action, words, count);
-	int status;
-
 	/* Not under the mirror's UUID: starting it may take a proposal of clogd's own. */
-	status = propose_task(command, "clogctl-on-nodes", task,
-			      TASK_S + MIRROR_S * (uint32_t)mirrors);
+	int status = propose_task(command, "clogctl-on-nodes", task,
+				  TASK_S + MIRROR_S * (uint32_t)mirrors);
+
 	json_object_put(task);
 	return status;
 }
@@ -52,10 +56,10 @@ int on_all_nodes(const struct command *command, enum on_node_action action,
 	size_t done = 0;
 
 	if (!count)
-		return ask_nodes(command, action, NULL, 0, count_known());
+		return ask_nodes(command, node_task_encode(action, NULL, 0), count_known());
 	while (done < count && status != CTL_USAGE) {
 		size_t part = count_fitting(words + done, count - done);
-		int failed = ask_nodes(command, action, words + done, part, part);
+		int failed = ask_nodes(command, node_task_encode(action, words + done, part), part);
 
 		status = failed ? failed : status;
 		done += part;
@@ -63,7 +67,33 @@ int on_all_nodes(const struct command *command, enum on_node_action action,
 	return status;
 }
 
-int on_all_nodes_up_all(const struct command *command, size_t count)
+static int start_others(const struct command *command, uint64_t own_node, size_t count)
 {
-	return count ? ask_nodes(command, ON_NODE_UP, NULL, 0, count) : CTL_FINE;
+	struct json_object *task = node_task_encode(ON_NODE_UP, NULL, 0);
+
+	json_object_object_add(task, NODE_TASK_EXCEPT, json_object_new_uint64(own_node));
+	return ask_nodes(command, task, count);
+}
+
+/* This node's share is done here, because a vote would tell only its first failure, and no warning. */
+int on_all_nodes_up_all(const struct command *command, const struct labelled_up *up,
+			struct labelled_list *list, const char *const *names, size_t count)
+{
+	pid_t asker = count ? fork() : -1;
+	int status;
+	int others;
+
+	if (asker == 0) {
+		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+		_exit(start_others(command, up->node.id, count));
+	}
+	status = labelled_many_up(up, list, names, count);
+	if (asker < 0)
+		others = count ? start_others(command, up->node.id, count) : CTL_FINE;
+	else if (TEMP_FAILURE_RETRY(waitpid(asker, &others, 0)) > 0 && WIFEXITED(others))
+		others = WEXITSTATUS(others);
+	else
+		others = command_fail_to(
+			command, "it is unknown whether the other nodes have started the mirrors");
+	return status ? status : others;
 }

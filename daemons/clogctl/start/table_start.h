@@ -4,8 +4,8 @@
 #define CLOGD_CLOGCTL_TABLE_START_H
 
 #include "cluster/state/start/start_plan.h"
+#include "daemons/clogctl/tables/table_line.h"
 #include "daemons/shared/disks/disk_name.h"
-#include "daemons/shared/start/table_line.h"
 
 #define TABLE_START_PATH_SIZE DISK_NAME_SIZE
 

@@ -3,7 +3,7 @@
 #ifndef CLOGD_CLOGCTL_BLOCK_DEVICE_H
 #define CLOGD_CLOGCTL_BLOCK_DEVICE_H
 
-#include "daemons/shared/start/table_line.h"
+#include "daemons/clogctl/tables/table_line.h"
 
 /* 0 or a negative errno; -ENOTBLK for what is no block device. The path is borrowed. */
 int block_device_look_up(const char *path, struct table_device *device);

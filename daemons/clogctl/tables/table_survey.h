@@ -6,8 +6,8 @@
 #include "daemons/clogctl/answers/status.h"
 #include "daemons/clogctl/disks/disk_extent.h"
 #include "daemons/clogctl/disks/disk_users.h"
+#include "daemons/clogctl/tables/table_line.h"
 #include "daemons/shared/disks/disk_probe.h"
-#include "daemons/shared/start/table_line.h"
 
 #define TABLE_DISKS_MAX (TABLE_LEGS_MAX + 1)
 

@@ -3,18 +3,19 @@
 
 #include <assert.h>
 
-void batch_init(struct batch *batch, size_t width)
+void batch_init(struct batch *batch, size_t width, bool (*is_node_busy)(void))
 {
 	assert(width > 0);
-	*batch = (struct batch){.width = width};
+	*batch = (struct batch){.width = width, .is_node_busy = is_node_busy};
 	for (size_t rank = 0; rank < BATCH_RANKS; rank++)
 		TAILQ_INIT(&batch->queued[rank]);
 	TAILQ_INIT(&batch->running);
 }
 
-void batch_add(struct batch *batch, struct batch_job *job, unsigned int rank)
+void batch_add(struct batch *batch, struct batch_job *job, enum batch_rank rank)
 {
 	assert(rank < BATCH_RANKS);
+	job->rank = rank;
 	TAILQ_INSERT_TAIL(&batch->queued[rank], job, link);
 }
 
@@ -33,10 +34,34 @@ bool batch_has_queued(const struct batch *batch)
 	return first_rank(batch) < BATCH_RANKS;
 }
 
+static void enter(struct batch *batch, struct batch_job *job, uint64_t now_ms)
+{
+	TAILQ_INSERT_TAIL(&batch->running, job, link);
+	batch->running_count++;
+	batch->routine_count += job->rank == BATCH_ROUTINE;
+	job->stall_ms = now_ms + BATCH_STALL_MS;
+}
+
 static void leave(struct batch *batch, struct batch_job *job)
 {
 	TAILQ_REMOVE(&batch->running, job, link);
 	batch->running_count--;
+	batch->routine_count -= job->rank == BATCH_ROUTINE;
+}
+
+static void find_stalled(struct batch *batch, uint64_t now_ms)
+{
+	struct batch_job *job;
+
+	while ((job = TAILQ_FIRST(&batch->running)) && now_ms >= job->stall_ms) {
+		leave(batch, job);
+		if (now_ms < job->begun_ms + BATCH_BUSY_STALL_MS && batch->is_node_busy()) {
+			enter(batch, job, now_ms);
+		} else {
+			job->stall_ms = 0;
+			batch->stalled_count++;
+		}
+	}
 }
 
 struct batch_job *batch_next(struct batch *batch, uint64_t now_ms)
@@ -46,18 +71,14 @@ struct batch_job *batch_next(struct batch *batch, uint64_t now_ms)
 
 	if (rank == BATCH_RANKS)
 		return NULL;
-	while ((job = TAILQ_FIRST(&batch->running)) && now_ms >= job->stall_ms) {
-		leave(batch, job);
-		job->stall_ms = 0;
-		batch->stalled_count++;
-	}
-	if (batch->running_count >= batch->width + batch->stalled_count)
+	find_stalled(batch, now_ms);
+	if (batch->running_count >= batch->width + batch->stalled_count ||
+	    (rank == BATCH_ROUTINE && batch->running_count > batch->routine_count))
 		return NULL;
 	job = TAILQ_FIRST(&batch->queued[rank]);
 	TAILQ_REMOVE(&batch->queued[rank], job, link);
-	TAILQ_INSERT_TAIL(&batch->running, job, link);
-	batch->running_count++;
-	job->stall_ms = now_ms + BATCH_STALL_MS;
+	job->begun_ms = now_ms;
+	enter(batch, job, now_ms);
 	return job;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/clogd/devices/helper_packet.h"
+#include "daemons/clogd/devices/helper_waits.h"
 #include "daemons/clogd/process/launcher.h"
 #include "daemons/shared/dm/legs_plan.h"
 
@@ -20,11 +21,14 @@ static int niceness_of(enum helper_action action)
 
 int device_helper_ask(const struct helper_request *request, struct bytes_buffer *answer)
 {
+	struct helper_wait wait = {.request = request};
 	struct bytes_buffer packet = {0};
 	int error;
 
 	helper_packet_make(request, &packet);
-	error = launcher_run(packet.data, packet.size, niceness_of(request->action), answer);
+	error = launcher_run(packet.data, packet.size, niceness_of(request->action), answer,
+			     (struct launcher_watch){helper_waits_note, &wait});
+	helper_waits_end(&wait);
 	bytes_free(&packet);
 	return error;
 }

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,8 +11,10 @@
 #include "common/memory.h"
 #include "common/text_append.h"
 #include "daemons/clogd/devices/device_helper.h"
+#include "daemons/clogd/devices/helper_waits.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/shared/clock.h"
+#include "daemons/shared/sysfs.h"
 
 /* A request spends most of its time waiting for the kernel, the disks or other nodes. */
 #define HELPERS_PER_PROCESSOR 4
@@ -27,9 +30,24 @@ struct task {
 	struct helper_legs answer;
 };
 
+static size_t count_processors(void)
+{
+	return (size_t)sysconf(_SC_NPROCESSORS_ONLN);
+}
+
+/* The fourth word counts the threads that run or are ready to, this one included. */
+static bool is_node_busy(void)
+{
+	size_t threads = 0;
+	char line[128];
+
+	return sysfs_read_line("/proc", "loadavg", line, sizeof(line)) &&
+	       sscanf(line, "%*s %*s %*s %zu", &threads) == 1 && threads > count_processors();
+}
+
 void leg_tasks_init(struct leg_tasks *tasks)
 {
-	batch_init(&tasks->batch, HELPERS_PER_PROCESSOR * (size_t)sysconf(_SC_NPROCESSORS_ONLN));
+	batch_init(&tasks->batch, HELPERS_PER_PROCESSOR * count_processors(), is_node_busy);
 }
 
 static void run(struct work *work)
@@ -83,15 +101,25 @@ static void submit(struct task *task)
 	workers_submit(task->tasks->workers, &task->lane, &task->work);
 }
 
-/* A resume ends the pause of a mirror's writes, and other nodes wait for a change. Most looks hold up nobody. */
-static void add_to_batch(struct task *task)
+/*
+ * A resume ends the pause of a mirror's writes, and other nodes wait for a change. A look may find a failure, but once a leg is out of
+ * use, most looks only ask whether it is back.
+ */
+static enum batch_rank rank_of(const struct task *task)
 {
+	const struct legs_entry *entry =
+		&own_records_find(task->tasks->records, task->request.uuid)->entry;
 	enum helper_action action = task->request.action;
 
-	batch_add(&task->tasks->batch, &task->job,
-		  action == HELPER_USE      ? 0
-		  : action == HELPER_CHANGE ? 1
-					    : 2);
+	if (action == HELPER_USE || action == HELPER_CHANGE)
+		return action == HELPER_USE ? BATCH_FIRST : BATCH_SECOND;
+	return action == HELPER_LOOK && entry->layout.count >= legs_wanted(entry) ? BATCH_THIRD
+										  : BATCH_ROUTINE;
+}
+
+static void add_to_batch(struct task *task)
+{
+	batch_add(&task->tasks->batch, &task->job, rank_of(task));
 }
 
 static void add_after_saves(void *context)
@@ -122,7 +150,7 @@ void leg_tasks_start(struct leg_tasks *tasks, enum helper_action action, const c
 		submit(task);
 	/* A change waits until its record is saved, or a stale leg could count as complete after a power failure. */
 	else if (action == HELPER_CHANGE || action == HELPER_USE)
-		leg_saves_await(tasks->saves, add_after_saves, task);
+		leg_saves_await(tasks->saves, uuid, add_after_saves, task);
 	else
 		add_to_batch(task);
 }
@@ -135,6 +163,23 @@ uint64_t leg_tasks_follow(struct leg_tasks *tasks)
 	while (batch_has_queued(&tasks->batch) && (job = batch_next(&tasks->batch, clock_now_ms())))
 		submit((struct task *)(void *)((char *)job - offsetof(struct task, job)));
 	return batch_deadline_ms(&tasks->batch);
+}
+
+const char *leg_tasks_describe_change(struct leg_tasks *tasks, const char *uuid)
+{
+	char activity[ACTIVITY_SIZE];
+
+	*tasks->description = '\0';
+	if (helper_waits_find_change(uuid, activity))
+		text_append(tasks->description, sizeof(tasks->description), "clogd's helper to %s",
+			    activity);
+	else if (leg_saves_hold_up(tasks->saves, uuid))
+		text_append(tasks->description, sizeof(tasks->description),
+			    "this node to save in %s which legs are in use",
+			    saved_files_directory(false));
+	else if (batch_has_queued(&tasks->batch))
+		return "other mirrors to change their legs first";
+	return *tasks->description ? tasks->description : NULL;
 }
 
 /* --- repairs --- */

@@ -38,6 +38,7 @@ struct leg_tasks {
 	void (*located)(void *context, const char *uuid, const struct disk_devices *disks);
 
 	struct batch batch;
+	char description[ENGINE_CAUSE_SIZE];
 };
 
 void leg_tasks_init(struct leg_tasks *tasks);
@@ -51,6 +52,8 @@ void leg_tasks_start(struct leg_tasks *tasks, enum helper_action action, const c
 		     struct legs_orders orders);
 /* After each input: starts the helpers whose turn it is. Returns when to call it at the latest; UINT64_MAX: never. */
 uint64_t leg_tasks_follow(struct leg_tasks *tasks);
+/* As the port describe_change. */
+const char *leg_tasks_describe_change(struct leg_tasks *tasks, const char *uuid);
 /* As the port repair_region. One answer comes for each call. */
 void leg_tasks_repair(const struct leg_tasks *tasks, const char *uuid,
 		      const struct repair_task *task);

@@ -14,6 +14,7 @@
 #include "daemons/clogd/helper/stack/device_actions.h"
 #include "daemons/clogd/helper/stack/limits.h"
 #include "daemons/clogd/helper/vote/prepare.h"
+#include "daemons/shared/activity.h"
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/process_title.h"
 
@@ -46,18 +47,31 @@ static const struct {
 	[HELPER_HANG_RELEASE] = {"hang-release", hang_actions_release},
 };
 
+static const struct helper_request *served;
+
+/* The daemon reads the activity from the second word, if the request takes long. */
+static void show_activity(const char *activity)
+{
+	char title[sizeof(HELPER_NAME) + 32 + ULOG_UUID_SIZE + ACTIVITY_SIZE];
+	int length = snprintf(title, sizeof(title), HELPER_NAME " %s %s%c%s",
+			      actions[served->action].name, served->uuid, '\0', activity);
+
+	process_title_set(title, (size_t)length + 1);
+}
+
 static int serve(const struct helper_request *request, struct bytes_buffer *answer)
 {
-	char title[sizeof(HELPER_NAME) + 32 + ULOG_UUID_SIZE];
 	int error;
 
-	(void)snprintf(title, sizeof(title), HELPER_NAME " %s %s", actions[request->action].name,
-		       request->uuid);
-	process_title_set(title, strlen(title) + 1);
+	served = request;
+	activity_show_with(show_activity);
+	activity_end();
 	helper_answer_into(answer);
 	error = actions[request->action].run(request);
 	device_dm_finish();
 	device_lock_release_all();
+	activity_show_with(NULL);
+	served = NULL;
 	return error;
 }
 

@@ -4,7 +4,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -15,6 +17,7 @@
 
 #define LAUNCHER_NICENESS (-20) /* the most urgent request waits for it */
 #define TRIES             4 /* one may be lost with a launcher, one reach it as it dies, and one find it dead */
+#define WATCH_MS          1000
 
 static struct {
 	pid_t pid; /* 0: there is none */
@@ -68,20 +71,43 @@ static int send_request(const void *request, size_t size, int niceness, int answ
 }
 
 /* Returns the pipe for the answer, once a helper has begun. -ECHILD: the request was lost before that. */
-static int begin_request(const void *request, size_t size, int niceness)
+static int begin_request(const void *request, size_t size, int niceness, int *helper)
 {
 	int ends[2];
-	int error;
+	int result;
 
 	if (pipe2(ends, O_CLOEXEC))
 		return -errno;
-	error = send_request(request, size, niceness, ends[1]);
+	result = send_request(request, size, niceness, ends[1]);
 	close(ends[1]);
-	if (!error && TEMP_FAILURE_RETRY(read(ends[0], &error, sizeof(error))) != sizeof(error))
-		error = -ECHILD;
-	if (error)
+	if (!result && TEMP_FAILURE_RETRY(read(ends[0], &result, sizeof(result))) != sizeof(result))
+		result = -ECHILD;
+	if (result < 0) {
 		close(ends[0]);
-	return error ? error : ends[0];
+		return result;
+	}
+	*helper = result;
+	return ends[0];
+}
+
+/* Setting a title costs the helper no system call, and does not wake the daemon. */
+static void watch_helper(int input, int helper, struct launcher_watch watch)
+{
+	struct pollfd answer = {.fd = input, .events = POLLIN};
+
+	while (watch.note && poll(&answer, 1, WATCH_MS) == 0) {
+		char title[SPAWN_TITLE_BYTES] = "";
+		char path[32];
+		int descriptor;
+
+		(void)snprintf(path, sizeof(path), "/proc/%d/cmdline", helper);
+		descriptor = open(path, O_RDONLY | O_CLOEXEC);
+		if (descriptor < 0)
+			continue;
+		(void)!read(descriptor, title, sizeof(title) - 2);
+		close(descriptor);
+		watch.note(watch.context, title + strlen(title) + 1);
+	}
 }
 
 static int read_answer(int input, struct bytes_buffer *answer)
@@ -102,17 +128,20 @@ static int read_answer(int input, struct bytes_buffer *answer)
 	return result.result;
 }
 
-int launcher_run(const void *request, size_t size, int niceness, struct bytes_buffer *answer)
+int launcher_run(const void *request, size_t size, int niceness, struct bytes_buffer *answer,
+		 struct launcher_watch watch)
 {
 	int input = -ECHILD;
+	int helper = 0;
 	int result;
 
 	if (size > LAUNCHER_REQUEST_BYTES)
 		return -E2BIG;
 	for (int i = 0; i < TRIES && input == -ECHILD; i++)
-		input = begin_request(request, size, niceness);
+		input = begin_request(request, size, niceness, &helper);
 	if (input < 0)
 		return input;
+	watch_helper(input, helper, watch);
 	result = read_answer(input, answer);
 	close(input);
 	return result;

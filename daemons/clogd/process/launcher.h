@@ -15,12 +15,19 @@
 #define LAUNCHER_OPTION        "--launcher"
 #define LAUNCHER_REQUEST_BYTES (128 * 1024)
 
+/* `note` is called each second until the helper answers, with the second word of the helper's title, or "". It may be NULL. */
+struct launcher_watch {
+	void (*note)(void *context, const char *word);
+	void *context;
+};
+
 /*
  * Has a helper serve the request, which must not be empty, and waits for it. Starts the launcher first if none runs. For any thread
  * but the main loop's. Appends the helper's answer, and returns its result; -EINTR if it has died, or another negative errno if it
  * has not begun.
  */
-int launcher_run(const void *request, size_t size, int niceness, struct bytes_buffer *answer);
+int launcher_run(const void *request, size_t size, int niceness, struct bytes_buffer *answer,
+		 struct launcher_watch watch);
 
 /*
  * Serves one request, which is aligned for any struct and may be changed. May set the title of the process, and leaves no

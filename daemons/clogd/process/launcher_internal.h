@@ -3,8 +3,8 @@
  * A request is one packet, from the daemon to the launcher and from there to a helper. It carries the pipe for the answer and, if
  * the daemon has one, its standard error.
  *
- * The first thing on that pipe is an int: 0 from the helper, before it does anything else, or the launcher's negative errno. So a
- * request whose pipe ends empty can be repeated. A launcher_result and the bytes of the answer follow when the helper is done.
+ * The first thing on that pipe is an int: the helper's process ID, before it does anything else, or the launcher's negative errno.
+ * So a request whose pipe ends empty can be repeated. A launcher_result and the bytes of the answer follow when the helper is done.
  */
 #ifndef CLOGD_DAEMONS_LAUNCHER_INTERNAL_H
 #define CLOGD_DAEMONS_LAUNCHER_INTERNAL_H

@@ -67,6 +67,7 @@ static _Noreturn void be_helper(int socket, struct launcher_request *request,
 				launcher_function *run)
 {
 	struct bytes_buffer answer = {0};
+	const int pid = getpid();
 
 	if (dup3(socket, LAUNCHER_FILENO, O_CLOEXEC) < 0)
 		_exit(EXIT_FAILURE);
@@ -75,7 +76,7 @@ static _Noreturn void be_helper(int socket, struct launcher_request *request,
 	for (int left = REQUESTS_MAX; left-- > 0 && launcher_receive(request);) {
 		struct launcher_result result = {0};
 
-		write_all(request->answer, &(int){0}, sizeof(int));
+		write_all(request->answer, &pid, sizeof(pid));
 		bytes_reset(&answer);
 		result.result = run_request(request, run, &answer);
 		result.size = answer.size;

@@ -11,8 +11,7 @@
 
 #include "daemons/clogd/process/descriptors.h"
 
-#define PROGRAM     "/proc/self/exe"
-#define TITLE_BYTES 256
+#define PROGRAM "/proc/self/exe"
 
 /* A child may live as long as the daemon, so it must not hold the terminal or pipe that the daemon was started with. */
 static int list_descriptors(posix_spawn_file_actions_t *actions, int socket)
@@ -30,7 +29,7 @@ static int list_descriptors(posix_spawn_file_actions_t *actions, int socket)
 static int spawn(const char *name, const char *option, const posix_spawn_file_actions_t *actions,
 		 pid_t *pid)
 {
-	char room_for_title[TITLE_BYTES] = "";
+	char room_for_title[SPAWN_TITLE_BYTES] = "";
 	char *arguments[] = {(char *)(uintptr_t)name, (char *)(uintptr_t)option, room_for_title,
 			     NULL};
 	posix_spawnattr_t attributes;

@@ -6,7 +6,8 @@
 #include <unistd.h>
 
 /* Where the child has its socket. systemd puts the connection of a socket unit there too. */
-#define SPAWN_FILENO (STDERR_FILENO + 1)
+#define SPAWN_FILENO      (STDERR_FILENO + 1)
+#define SPAWN_TITLE_BYTES 512 /* of room for process_title_set() */
 
 /*
  * `name` shows in lists of processes, and `option` tells main() the job. The child has a process group of its own, and no

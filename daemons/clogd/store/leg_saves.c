@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 #include <sys/stat.h>
 
 #include "common/memory.h"
@@ -18,7 +19,10 @@ struct leg_saves {
 	struct workers *workers;
 	const char *unsaved_directory;
 	struct lane lane;
+	struct lane
+		status_lane; /* for what only the status shows, so that no change of legs waits for that */
 	size_t pending;
+	LIST_HEAD(, save) in_lane;
 	struct save *failed; /* the latest of each file, if it failed */
 	bool must_restore;   /* the witness file, as soon as nothing else is unsaved */
 	bool has_lost;       /* a file that was to be recalled is damaged or missing */
@@ -36,6 +40,7 @@ struct leg_saves {
 struct save {
 	struct work work; /* first */
 	struct leg_saves *saves;
+	LIST_ENTRY(save) link; /* while it is pending in `lane` */
 	struct save *next_failed;
 	enum saved_kind what;
 	char uuid[ULOG_UUID_SIZE];
@@ -81,6 +86,24 @@ static void submit(struct leg_saves *saves, struct work *work)
 {
 	saves->pending++;
 	workers_submit(saves->workers, &saves->lane, work);
+}
+
+static bool is_for_status(enum saved_kind what)
+{
+	return what == SAVED_OUTAGES || what == SAVED_SEEN_DISKS;
+}
+
+static void submit_save(struct save *save)
+{
+	struct leg_saves *saves = save->saves;
+
+	if (is_for_status(save->what)) {
+		saves->pending++;
+		workers_submit(saves->workers, &saves->status_lane, &save->work);
+		return;
+	}
+	LIST_INSERT_HEAD(&saves->in_lane, save, link);
+	submit(saves, &save->work);
 }
 
 /* A new index or record erases the evidence of a loss, so the witness file is truncated before either is written. */
@@ -191,6 +214,8 @@ static void save_done(struct work *work)
 	struct save *former = *at;
 
 	saves->pending--;
+	if (!is_for_status(save->what))
+		LIST_REMOVE(save, link);
 	if (save->error && (saved_files[save->what].is_vital || save->restores))
 		saves->must_restore = true;
 	if (save->error && !former && !save->restores)
@@ -234,13 +259,13 @@ static void restore_witness(struct leg_saves *saves)
 	saves->must_restore = false;
 	save = save_new(saves, SAVED_WITNESS, LEGS_FILE_NODE, NULL, 0);
 	save->restores = true;
-	submit(saves, &save->work);
+	submit_save(save);
 }
 
 void leg_saves_add(struct leg_saves *saves, enum saved_kind what, const char *uuid,
 		   const void *bytes, size_t size)
 {
-	submit(saves, &save_new(saves, what, uuid, bytes, size)->work);
+	submit_save(save_new(saves, what, uuid, bytes, size));
 }
 
 static void note_loss(struct leg_saves *saves)
@@ -372,11 +397,21 @@ static void pass(struct work *work)
 	free(turnstile);
 }
 
-void leg_saves_await(struct leg_saves *saves, void (*proceed)(void *context), void *context)
+bool leg_saves_hold_up(const struct leg_saves *saves, const char *uuid)
+{
+	for (const struct save *save = LIST_FIRST(&saves->in_lane); save;
+	     save = LIST_NEXT(save, link))
+		if (save->what == SAVED_WITNESS || strcmp(save->uuid, uuid) == 0)
+			return true;
+	return false;
+}
+
+void leg_saves_await(struct leg_saves *saves, const char *uuid, void (*proceed)(void *context),
+		     void *context)
 {
 	struct turnstile *turnstile;
 
-	if (saves->pending == 0) {
+	if (!leg_saves_hold_up(saves, uuid)) {
 		proceed(context);
 		return;
 	}

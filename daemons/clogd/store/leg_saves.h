@@ -41,8 +41,11 @@ void leg_saves_retry(struct leg_saves *saves);
 uint64_t leg_saves_follow(struct leg_saves *saves, uint64_t now_ms);
 /* The negative errno with which the latest save of the legs that this mirror uses has failed, or 0. */
 int leg_saves_error(struct leg_saves *saves, const char *uuid);
-/* Calls `proceed` in the loop's thread when all that was added before is saved or has failed, which may be at once. */
-void leg_saves_await(struct leg_saves *saves, void (*proceed)(void *context), void *context);
+/* A save is pending on which a change of this mirror's legs depends. */
+bool leg_saves_hold_up(const struct leg_saves *saves, const char *uuid);
+/* Calls `proceed` in the loop's thread when all such saves have ended or failed, which may be at once. */
+void leg_saves_await(struct leg_saves *saves, const char *uuid, void (*proceed)(void *context),
+		     void *context);
 /* legs_entry_covers() for the entry on stable storage. Reads files, so it may block. */
 bool leg_saves_suffice(const char *uuid, uint32_t configured_id, const struct legs_layout *layout);
 /* Whether something is still to be saved. */

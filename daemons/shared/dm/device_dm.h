@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds the device-mapper devices whose live table has a log of clogd's, and suspends and resumes them. Never call this in
+ * Finds the device-mapper devices whose live table has a log of clogd's. Never call this in
  * the daemon (device_helper.h): to report such a table, the kernel waits for the daemon's answer.
  */
 #ifndef CLOGD_DAEMONS_DEVICE_DM_H
@@ -74,15 +74,5 @@ struct device_state {
 	bool is_internal; /* one that clogd has made for itself, such as the write device of a split mirror */
 };
 int device_dm_state(const struct device_entry *entry, struct device_state *state);
-/* As dm_call_suspend(). */
-int device_dm_suspend(const struct device_entry *entry);
-int device_dm_resume(const struct device_entry *entry);
-/*
- * Loads the live table once more: for a kernel that has to forget what it knows of the mirror's regions. The words sync
- * and nosync of its log are left out, for they were for its first use.
- */
-int device_dm_load_again(const struct device_entry *entry);
-/* Forgets the loaded table. */
-int device_dm_clear(const struct device_entry *entry);
 
 #endif

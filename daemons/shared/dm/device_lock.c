@@ -15,6 +15,7 @@ int device_lock_open(const char *name)
 {
 	char path[sizeof(PROCESS_TABLE_LOCK) + DEVICE_NAME_SIZE];
 	int descriptor;
+	int error;
 
 	(void)snprintf(path, sizeof(path), PROCESS_TABLE_LOCK, name);
 	descriptor = open(path, O_RDONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -22,8 +23,9 @@ int device_lock_open(const char *name)
 		return -errno;
 	if (flock(descriptor, LOCK_EX | LOCK_NB) == 0)
 		return descriptor;
+	error = errno == EWOULDBLOCK ? -EBUSY : -errno;
 	close(descriptor);
-	return -EBUSY;
+	return error;
 }
 
 static int held[2];

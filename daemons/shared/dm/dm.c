@@ -8,6 +8,8 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "daemons/shared/device_node.h"
+
 void dm_call_free(struct dm_task *task)
 {
 	if (task)
@@ -16,8 +18,13 @@ void dm_call_free(struct dm_task *task)
 
 struct dm_task *dm_call_by_name(int type, const char *name)
 {
-	struct dm_task *task = dm_task_create(type);
+	unsigned int major_number;
+	unsigned int minor_number;
+	struct dm_task *task;
 
+	if (*name == DM_BY_NUMBER && device_node_parse(name + 1, &major_number, &minor_number))
+		return dm_call_by_number(type, major_number, minor_number);
+	task = dm_task_create(type);
 	if (task && dm_task_set_name(task, name))
 		return task;
 	dm_call_free(task);

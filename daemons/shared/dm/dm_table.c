@@ -190,6 +190,61 @@ int dm_table_load(const char *name, const struct dm_table *table)
 	return error == -EINVAL && lacks_target(table->type) ? -ENOPKG : error;
 }
 
+/* A mirror with clogd's log loses the words sync and nosync. Other targets stay as they are. */
+static int add_again(struct dm_task *load, uint64_t start, uint64_t length, const char *type,
+		     const char *parameters)
+{
+	struct mirror_line line;
+	char text[MIRROR_LINE_SIZE];
+	int error;
+
+	if (strcmp(type, "mirror") == 0 && mirror_line_parse(parameters, &line) == 0) {
+		error = mirror_line_render(&line, line.devices_id, false, line.legs, line.leg_count,
+					   text);
+		if (error)
+			return error;
+		parameters = text;
+	}
+	return dm_task_add_target(load, start, length, type, parameters) ? 0 : -ENOMEM;
+}
+
+static int add_all_again(struct dm_task *load, struct dm_task *live)
+{
+	void *next = NULL;
+	int error = 0;
+
+	do {
+		uint64_t start;
+		uint64_t length;
+		char *type = NULL;
+		char *parameters = NULL;
+
+		next = dm_get_next_target(live, next, &start, &length, &type, &parameters);
+		if (!type || !parameters)
+			return -ENODATA;
+		error = add_again(load, start, length, type, parameters);
+	} while (next && !error);
+	return error;
+}
+
+int dm_table_load_again(const char *name)
+{
+	struct dm_task *live = dm_call_by_name(DM_DEVICE_TABLE, name);
+	struct dm_task *load = dm_call_by_name(DM_DEVICE_RELOAD, name);
+	struct dm_info info;
+	int error = live && load ? dm_call_run(live) : -ENOMEM;
+
+	if (!error && dm_task_get_info(live, &info) && info.read_only)
+		(void)dm_task_set_ro(load);
+	if (!error)
+		error = add_all_again(load, live);
+	if (!error)
+		error = dm_call_run(load);
+	dm_call_free(live);
+	dm_call_free(load);
+	return error;
+}
+
 int dm_table_create_internal(const char *name)
 {
 	return dm_call_create_internal(dm_call_by_name(DM_DEVICE_CREATE, name));

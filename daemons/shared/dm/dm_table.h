@@ -30,6 +30,8 @@ struct dm_table {
 #define DM_INTERNAL_UUID "LVM-clogd0"
 
 #define DM_NUMBER_SIZE 24
+/* No name has this character. Before MAJOR:MINOR it stands for the device with that number, whatever that is renamed to. */
+#define DM_BY_NUMBER '/'
 
 struct dm_state {
 	bool exists;
@@ -48,6 +50,11 @@ int dm_table_read(const char *name, bool loaded, struct dm_table *table);
 int dm_table_status(const char *name, struct dm_table *table);
 /* -ENXIO: there is no such device (any more). -ENOPKG: the kernel lacks the target. */
 int dm_table_load(const char *name, const struct dm_table *table);
+/*
+ * Loads the live table once more, which may have several targets. The words sync and nosync of a mirror's log are left out, because
+ * they were for its first use.
+ */
+int dm_table_load_again(const char *name);
 /* A device of clogd's own, without a table. udev makes no links for it and does not probe it; LVM and blkid skip it. */
 int dm_table_create_internal(const char *name);
 /* Loads a table into such a device, which is created if it does not exist. */

@@ -158,6 +158,20 @@ void mirror_line_put_in_order(struct mirror_line *line)
 	line->first_leg = 0;
 }
 
+void mirror_line_put_first(struct mirror_line *line, size_t place)
+{
+	struct mirror_leg first = line->legs[place];
+
+	assert(place < line->leg_count && !line->first_leg);
+	line->leg_count -= line->spare_count;
+	if (place >= line->leg_count)
+		line->spares[place - line->leg_count] = line->legs[0].device;
+	else
+		memmove(&line->legs[1], &line->legs[0], place * sizeof(first));
+	line->legs[0] = first;
+	line->first_leg = place;
+}
+
 void mirror_line_add_spares(struct mirror_line *line)
 {
 	for (size_t i = 0; i < line->spare_count; i++)
@@ -248,9 +262,13 @@ int mirror_line_render(const struct mirror_line *line, uint32_t devices_id, bool
 
 	/* With the uuid, and the number where there is one. */
 	add(&output, "%s %zu %s", line->type,
-	    count + 1 + (devices_id != 0) + (line->first_leg != 0) + line->spare_count, line->uuid);
+	    count + 1 + line->is_nosync + (devices_id != 0) + (line->first_leg != 0) +
+		    line->spare_count,
+	    line->uuid);
 	for (size_t i = 0; i < count; i++)
 		add(&output, " %s", words[i]);
+	if (line->is_nosync)
+		add(&output, " nosync");
 	if (devices_id)
 		add(&output, " " DEVICES_WORD "%u", devices_id);
 	if (line->first_leg)

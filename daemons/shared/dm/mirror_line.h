@@ -41,6 +41,7 @@ struct mirror_line {
 	const char *spares[MIRROR_LEGS_MAX];
 	size_t spare_count;
 	size_t first_leg; /* of the legs in their usual order, the one named first, from 0 (common/logargs.h) */
+	bool is_nosync; /* for mirror_line_render() only: the legs are equal, and the line is to say so */
 };
 
 /* How long the first word is, if it is such a log's; 0: it is another's. */
@@ -51,8 +52,8 @@ int mirror_line_parse(const char *parameters, struct mirror_line *line);
 
 /*
  * The line with these legs, and that number for them (0: none); with `log_in_memory`
- * without its log device. The words sync and nosync are left out: they were for
- * the first use of the administrator's table. 0, or -ENAMETOOLONG.
+ * without its log device. The words sync and nosync of a parsed line are left out: they were for
+ * the first use of that table. 0, or -ENAMETOOLONG.
  */
 int mirror_line_render(const struct mirror_line *line, uint32_t devices_id, bool log_in_memory,
 		       const struct mirror_leg *legs, size_t leg_count,
@@ -69,6 +70,8 @@ bool mirror_line_is_resyncing(const char *status);
 #define MIRROR_LETTERS_OF_WRITES "DFS"
 /* Puts legs and spares in their usual order, where another one was named first. */
 void mirror_line_put_in_order(struct mirror_line *line);
+/* The reverse, for a line whose legs end with its spares. Afterwards they no longer do. */
+void mirror_line_put_first(struct mirror_line *line, size_t place);
 /* Appends the spares to the legs, so that both are indexed by place. */
 void mirror_line_add_spares(struct mirror_line *line);
 

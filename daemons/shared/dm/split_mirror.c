@@ -62,7 +62,7 @@ int split_mirror_load_reads(const struct legs_names *names, uint64_t length_sect
 		text_append(table.parameters, sizeof(table.parameters), "%s %s", legs->device,
 			    legs->offset);
 	table.has_tail = true;
-	return dm_table_load_own(names->read, &table);
+	return dm_table_load(names->read, &table);
 }
 
 /* The status of a mirror target begins with the number of its legs, and their devices. */

@@ -9,7 +9,7 @@
 
 /* The two lower devices must exist. */
 int split_mirror_load_top(const struct legs_names *names, uint64_t length_sectors);
-/* `legs`: those that may be read, in the order in which they are tried. The device is created if it does not exist. */
+/* `legs`: those that may be read, in the order in which they are tried. */
 int split_mirror_load_reads(const struct legs_names *names, uint64_t length_sectors,
 			    const struct mirror_leg *legs, size_t count);
 /*

@@ -104,7 +104,7 @@ static struct dm_table make_table(const char *id, const struct label_disk *disk)
 	return table;
 }
 
-/* Also finishes what a process that was killed has begun. */
+/* Also finishes what an earlier attempt has begun. A table that stayed loaded would keep its disk from counting as free. */
 static int load(const char *name, const char *id, const struct label_disk *disk,
 		char device[DISK_NUMBER_SIZE])
 {
@@ -116,7 +116,7 @@ static int load(const char *name, const char *id, const struct label_disk *disk,
 	if (error)
 		return error;
 	memcpy(device, state.number, DISK_NUMBER_SIZE);
-	if (!state.suspended && dm_table_read(name, false, &live) == 0 &&
+	if (!state.suspended && !state.has_loaded && dm_table_read(name, false, &live) == 0 &&
 	    live.length_sectors == wanted.length_sectors &&
 	    strcmp(live.parameters, wanted.parameters) == 0)
 		return 0;
@@ -216,20 +216,26 @@ int label_member_detach(const char *id)
 	return error == -ENXIO ? 0 : error;
 }
 
-/* The name must be the one that the device's own identity gives, or it may be somebody else's. */
-static bool is_member_of(const char *mirror, const char *device)
+/* The name must be the one that the device's own identity gives, or it may be somebody else's. -ENXIO: it is no such device. */
+static int check_member(const char *mirror, const char *device)
 {
 	struct dm_task *task;
 	char name[DEVICE_NAME_SIZE];
 	char id[DISK_ID_SIZE] = "";
+	int error;
 
 	if (strncmp(device, mirror, strlen(mirror)) != 0 || device[strlen(mirror)] != '-')
-		return false;
+		return -ENXIO;
 	task = dm_call_by_name(DM_DEVICE_INFO, device);
-	if (dm_call_run(task) == 0)
+	error = dm_call_run(task);
+	if (!error)
 		disk_id_make(DISK_ID_DM_UUID, dm_task_get_uuid(task), 0, id);
 	dm_call_free(task);
-	return label_is_id(id) && make_name(mirror, id, name) && strcmp(name, device) == 0;
+	/* -EIO is not from the kernel: libdevmapper rejects a device whose name or UUID it cannot decode. */
+	if (error && error != -EIO)
+		return error;
+	return label_is_id(id) && make_name(mirror, id, name) && strcmp(name, device) == 0 ? 0
+											   : -ENXIO;
 }
 
 /* Linux 5.13 and later list only the devices whose names begin with the one given. Older kernels list all. */
@@ -250,12 +256,12 @@ static int visit_members(const char *mirror, int (*visit)(const char *name))
 	int count = 0;
 
 	while (names && names->dev) {
-		if (is_member_of(mirror, names->name)) {
-			int result = visit ? visit(names->name) : 0;
+		int result = check_member(mirror, names->name);
 
-			error = result && result != -ENXIO ? result : error;
-			count++;
-		}
+		count += !result;
+		if (!result && visit)
+			result = visit(names->name);
+		error = result && result != -ENXIO ? result : error;
 		names = names->next ? (const void *)((const char *)names + names->next) : NULL;
 	}
 	dm_call_free(task);

@@ -21,7 +21,7 @@ struct start {
 	bool has_accepted_clones, has_forced;
 	/* Once is enough. Each time takes blocks of the ring, on which a stalled write may still land. */
 	bool has_advanced;
-	bool has_named_suspects;
+	bool has_named_suspects, has_named_failure;
 };
 
 /* Why a disk cannot be used. */

@@ -2,34 +2,44 @@
 #include "daemons/shared/start/labelled_device.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "daemons/shared/activity.h"
 #include "daemons/shared/clock.h"
-#include "daemons/shared/device_node.h"
 #include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/device_lock.h"
-#include "daemons/shared/dm/dm.h"
+#include "daemons/shared/dm/dm_top.h"
 #include "daemons/shared/dm/split_mirror.h"
 #include "daemons/shared/files/change_note.h"
 #include "daemons/shared/labels/label_member.h"
+#include "daemons/shared/paths.h"
+#include "daemons/shared/stack/executor.h"
+#include "daemons/shared/stack/record_line.h"
 
-#define AGAIN_MS 50
-#define OPEN_MS  5000 /* udev and clogd's probes open devices for a moment */
+#define AGAIN_MS   50
+#define FAILURE_MS 1000
+#define OPEN_MS    5000 /* udev and clogd's probes open devices for a moment */
 /* clogd's helper may be waiting for I/O to end, and the kernel takes 15 s to repeat a request that a dead daemon has lost. */
 #define HELPER_MS 30000
 
+/* Other errors than -EBUSY pass at once or never. -ENXIO is an answer: the device is gone. */
 static int repeat_while_busy(int (*act)(const char *name), const char *name, unsigned int limit_ms)
 {
-	uint64_t until_ms = clock_now_ms() + limit_ms;
+	uint64_t begun_ms = clock_now_ms();
 	int result;
 
-	while ((result = act(name)) == -EBUSY && clock_now_ms() < until_ms)
+	while ((result = act(name)) < 0 && result != -ENXIO &&
+	       clock_now_ms() < begun_ms + (result == -EBUSY ? limit_ms : FAILURE_MS))
 		clock_pause_ms(AGAIN_MS);
 	return result;
+}
+
+static int take_lock(const char *name)
+{
+	activity_begin("lock " PROCESS_TABLE_LOCK, name);
+	return repeat_while_busy(device_lock_open, name, HELPER_MS);
 }
 
 /* Not the device's own lock, which clogd needs to finish a start. */
@@ -38,7 +48,7 @@ int labelled_device_lock(const char *name)
 	char lock[DEVICE_NAME_SIZE + 16];
 
 	(void)snprintf(lock, sizeof(lock), "%s-clogd-start", name);
-	return repeat_while_busy(device_lock_open, lock, HELPER_MS);
+	return take_lock(lock);
 }
 
 void labelled_device_unlock(int lock)
@@ -66,7 +76,8 @@ int labelled_device_read(const char *name, struct dm_table *table, struct mirror
 	    split_names_recall(name, &names))
 		return error;
 	/* clogd may just have put the mirror target back on top. */
-	return read_line(names.write, table, line) ? read_line(name, table, line) : 0;
+	error = read_line(names.write, table, line);
+	return error == -ENXIO || error == -ENODATA ? read_line(name, table, line) : error;
 }
 
 struct labelled_device_name labelled_device_name(const char *name)
@@ -79,7 +90,7 @@ struct labelled_device_name labelled_device_name(const char *name)
 	return present;
 }
 
-int labelled_device_find(const struct labelled_mirror *mirror)
+static int find_device(const struct labelled_mirror *mirror)
 {
 	const struct labelled_device_name name = labelled_device_name(mirror->name);
 	struct mirror_line line;
@@ -92,70 +103,25 @@ int labelled_device_find(const struct labelled_mirror *mirror)
 	/* A command was killed while it created the device. */
 	if (!state.has_live && label_member_count(mirror->name))
 		return labelled_device_remove(mirror->name) ? -EEXIST : -ENXIO;
-	return labelled_device_read(name.text, &table, &line) == 0 &&
-			       strcmp(line.uuid, mirror->uuid) == 0
-		       ? 0
-		       : -EEXIST;
+	error = labelled_device_read(name.text, &table, &line);
+	if (error && error != -EINVAL && error != -ENODATA)
+		return error;
+	return !error && strcmp(line.uuid, mirror->uuid) == 0 ? 0 : -EEXIST;
 }
 
-/* --- its table --- */
-
-void labelled_device_describe(const struct label_record *record, struct table_request *request)
+int labelled_device_find(const struct labelled_mirror *mirror)
 {
-	*request = (struct table_request){
-		.uuid = record->uuid,
-		.leg_count = record->shape.count - record->shape.spares,
-		.spare_count = record->shape.spares,
-		.region_size_sectors = record->region_size_sectors,
-		.size_sectors = record->shape.size_sectors,
-		.block_on_error = label_has_option(record, LABELLED_BLOCK_ON_ERROR),
-		.integrated_flush = label_has_option(record, LABELLED_INTEGRATED_FLUSH),
-		.labelled = true,
-		.has_reserve = label_has_option(record, LABELLED_RESERVE),
-		.devices_id = record->shape.devices_id,
-		.keeps_marks = access(TABLE_MODULE_PATH, F_OK) == 0,
-	};
-}
-
-void labelled_device_put(struct table_request *request, uint8_t place, const char *number)
-{
-	struct table_device *device = place == LEGS_LOG_PLACE ? &request->log
-				      : place < request->leg_count
-					      ? &request->legs[place]
-					      : &request->spares[place - request->leg_count];
-	unsigned int major_number = 0;
-	unsigned int minor_number = 0;
-
-	(void)device_node_parse(number, &major_number, &minor_number);
-	*device = (struct table_device){
-		.path = number, .bytes = UINT64_MAX, .number = makedev(major_number, minor_number)};
-}
-
-/* --- removing it --- */
-
-/* As dmsetup does it: udev makes or removes the node if it runs, and else the library. Wait for udev with the cookie. */
-static int finish_with_udev(struct dm_task *task, uint32_t *cookie)
-{
-	uint16_t flags;
+	uint64_t until_ms = clock_now_ms() + FAILURE_MS;
 	int error;
 
-	dm_udev_set_sync_support(1);
-	flags = dm_udev_get_sync_support() ? DM_UDEV_DISABLE_LIBRARY_FALLBACK : 0;
-	error = dm_call_finish(task, task && dm_task_set_cookie(task, cookie, flags));
-	dm_task_update_nodes();
-	dm_udev_set_sync_support(0);
+	activity_begin("find its devices");
+	while ((error = find_device(mirror)) && error != -ENXIO && error != -EEXIST &&
+	       clock_now_ms() < until_ms)
+		clock_pause_ms(AGAIN_MS);
 	return error;
 }
 
-/* Frees the cookie. With `is_stuck`, udev cannot finish, and is not waited for. */
-static void await_udev(uint32_t cookie, bool is_stuck)
-{
-	dm_udev_set_sync_support(1);
-	if (is_stuck)
-		(void)dm_udev_complete(cookie);
-	(void)dm_udev_wait(cookie);
-	dm_udev_set_sync_support(0);
-}
+/* --- removing it --- */
 
 static int check_closed(const char *name)
 {
@@ -169,36 +135,19 @@ bool labelled_device_is_open(const char *name)
 	return repeat_while_busy(check_closed, labelled_device_name(name).text, OPEN_MS) != 0;
 }
 
-static int remove_top(const char *name)
-{
-	uint32_t cookie = 0;
-	int error = finish_with_udev(dm_call_by_name(DM_DEVICE_REMOVE, name), &cookie);
-
-	await_udev(cookie, false);
-	return error;
-}
-
-static int remove_if_there(int (*remove)(const char *name), const char *name, unsigned int limit_ms)
-{
-	int error = repeat_while_busy(remove, name, limit_ms);
-
-	return error == -ENXIO ? 0 : error;
-}
-
-/* Only clogd's helpers open the devices below the top one. */
 static int remove_stack(const struct legs_names *names)
 {
-	int error = remove_if_there(remove_top, names->user, OPEN_MS);
+	struct executor executor = {.names = names, .wanted.goal = STACK_GOAL_STOP};
 
-	if (!error)
-		error = remove_if_there(dm_table_remove, names->write, HELPER_MS);
-	return error ? error : remove_if_there(dm_table_remove, names->read, HELPER_MS);
+	for (enum stack_role role = STACK_TOP; role < STACK_ROLES; role++)
+		executor.observed.devices[role].exists = true;
+	return executor_run(&executor);
 }
 
 /* Keeps clogd's helper away from the devices. Returns a descriptor. */
 static int lock_stack(const struct legs_names *names)
 {
-	return repeat_while_busy(device_lock_open, names->user, HELPER_MS);
+	return take_lock(names->user);
 }
 
 int labelled_device_remove(const char *name)
@@ -216,25 +165,11 @@ int labelled_device_remove(const char *name)
 
 int labelled_device_release_disks(const char *name)
 {
+	activity_begin("remove the devices of its disks");
 	return repeat_while_busy(label_member_detach_all, name, OPEN_MS);
 }
 
 /* --- creating it --- */
-
-/* The top device comes first, so that what a killed command leaves behind can be found by the mirror's name. */
-static int load_stack(const struct legs_names *names, const struct dm_table *table,
-		      const struct mirror_line *line, size_t readable)
-{
-	int error = dm_call_finish(dm_call_by_name(DM_DEVICE_CREATE, names->user), true);
-
-	if (!error)
-		error = split_mirror_load_reads(names, table->length_sectors, line->legs, readable);
-	if (!error)
-		error = dm_table_load_own(names->write, table);
-	return error ? error
-		     : split_mirror_load_top(names, table->length_sectors -
-							    mirror_line_reserved_sectors(line));
-}
 
 /*
  * Until clogd has accepted the table, other nodes may give up any of its legs. So reads wait, and the note makes clogd's helper
@@ -244,6 +179,7 @@ static bool leave_reads_to_clogd(const struct legs_names *names, const char *uui
 {
 	bool is_left;
 
+	activity_begin("find out whether clogd has accepted its table");
 	if (split_mirror_is_accepted(names))
 		return false;
 	change_note_begin(uuid, 0);
@@ -253,21 +189,6 @@ static bool leave_reads_to_clogd(const struct legs_names *names, const char *uui
 	return is_left;
 }
 
-static int resume_stack(const struct legs_names *names, const char *uuid, uint32_t *cookie)
-{
-	struct dm_task *task;
-	int error = dm_table_resume(names->write, true);
-
-	if (!error)
-		error = dm_table_resume(names->read, true);
-	if (!error && leave_reads_to_clogd(names, uuid))
-		error = dm_table_suspend(names->read);
-	if (error)
-		return error;
-	task = dm_call_by_name(DM_DEVICE_RESUME, names->user);
-	return finish_with_udev(task, cookie);
-}
-
 static int check_resumed(const char *name)
 {
 	struct dm_state state;
@@ -275,36 +196,49 @@ static int check_resumed(const char *name)
 	return dm_table_state(name, &state) == 0 && state.suspended ? -EBUSY : 0;
 }
 
-int labelled_device_create(const char *name, const char *line, size_t readable)
+static int start_stack(struct executor *executor)
 {
-	struct dm_table table = {.type = "mirror"};
-	struct mirror_line parsed;
-	struct legs_names names;
-	uint32_t cookie = 0;
-	bool is_split;
-	int length = 0;
-	int error;
-	int lock;
+	int error = executor_run(executor);
 
-	if (sscanf(line, "0 %" SCNu64 " mirror %n", &table.length_sectors, &length) != 1 || !length)
-		return -EINVAL;
-	(void)snprintf(table.parameters, sizeof(table.parameters), "%s", line + length);
-	error = mirror_line_parse(table.parameters, &parsed);
-	if (!error)
-		error = legs_names_of(name, &names, &is_split);
-	lock = error ? error : lock_stack(&names);
+	if (error)
+		return error;
+	executor->wanted.holds_reads = leave_reads_to_clogd(executor->names, executor->line->uuid);
+	executor->barrier = STACK_BARRIER_OPEN;
+	return executor_run(executor);
+}
+
+int labelled_device_create(const char *name, const struct labelled_start *start)
+{
+	const struct record_settings settings =
+		record_settings_of_label(start->record, access(KERNEL_MODULE_PATH, F_OK) == 0);
+	struct mirror_line line;
+	struct legs_names names;
+	struct executor executor = {
+		.names = &names, .line = &line, .observed.readable_legs = start->readable_legs};
+	char last_step[ACTIVITY_SIZE];
+	bool is_split;
+	int error = legs_names_of(name, &names, &is_split);
+	int lock = error ? error : lock_stack(&names);
+
 	if (lock < 0)
 		return lock;
+	record_line_make(&settings, &start->disks, &line);
+	mirror_line_put_first(&line, start->first_leg < line.leg_count ? start->first_leg : 0);
+	line.is_nosync = start->is_nosync;
+	executor.observed.reserved_sectors = mirror_line_reserved_sectors(&line);
+	executor.wanted =
+		stack_wanted_at_start(start->disks.list.shape.size_sectors, &executor.observed);
 	/* Somebody may have removed only the top device. */
 	error = remove_stack(&names);
 	if (!error)
-		error = load_stack(&names, &table, &parsed, readable);
-	if (!error)
-		error = resume_stack(&names, parsed.uuid, &cookie);
+		error = start_stack(&executor);
+	(void)snprintf(last_step, sizeof(last_step), "%s", activity_text());
 	if (error)
 		(void)remove_stack(&names);
 	close(lock);
-	/* udev reads the new device. */
-	await_udev(cookie, repeat_while_busy(check_resumed, names.read, HELPER_MS) != 0);
+	activity_begin("have udev read %s", name);
+	dm_top_await_udev(executor.udev_cookie,
+			  repeat_while_busy(check_resumed, names.read, HELPER_MS) != 0);
+	activity_begin("%s", last_step);
 	return error;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemons/shared/activity.h"
 #include "daemons/shared/client/client.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/labels/label_member.h"
@@ -16,11 +17,11 @@
 /* After this node's last write, so that a snapshot of a disk from before that has an older generation. */
 static void advance_labels(struct reporter reporter, const struct labelled_mirror *mirror)
 {
-	int error = label_update(mirror->uuid, &(struct label_update){
-						       .advances = true,
-						       .timeout_ms = LABEL_DISK_HURRIED_MS,
-					       });
+	const struct label_update update = {.advances = true, .timeout_ms = LABEL_DISK_HURRIED_MS};
+	int error;
 
+	activity_begin("write its labels");
+	error = label_update(mirror->uuid, &update);
 	if (error)
 		reporter_say(reporter, REPORTER_WARNING, "%s: cannot write its labels: %s",
 			     mirror->name, label_disk_error_text(error));
@@ -94,7 +95,10 @@ static int stop_mirror(struct reporter reporter, const struct labelled_mirror *m
 						    : strerror(-lock));
 	error = labelled_device_find(mirror);
 	*is_found |= !error;
-	if (is_dry_run && !error && labelled_device_is_open(mirror->name))
+	if (error && error != -ENXIO && error != -EEXIST)
+		status = reporter_fail(reporter, "%s: cannot %s: %s", mirror->name, activity_text(),
+				       strerror(-error));
+	else if (is_dry_run && !error && labelled_device_is_open(mirror->name))
 		status = refuse_open(reporter, mirror->name);
 	else if (is_dry_run && !error)
 		printf("%s would be stopped\n", mirror->name);
@@ -145,6 +149,7 @@ int labelled_down(struct reporter reporter, const char *const *words, size_t cou
 	struct labelled_list list;
 	int status = CTL_FINE;
 
+	activity_begin("find its devices");
 	labelled_list_recall(&list);
 	if (!count)
 		status = stop_matching(reporter, &list, NULL, is_dry_run);
@@ -153,6 +158,7 @@ int labelled_down(struct reporter reporter, const char *const *words, size_t cou
 
 		status = failed ? failed : status;
 	}
+	activity_end();
 	labelled_list_free(&list);
 	return status;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/memory.h"
+#include "daemons/shared/activity.h"
 #include "daemons/shared/client/start_ask.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/disks/disk_placeholder.h"
@@ -62,6 +63,7 @@ void labelled_list_recall(struct labelled_list *list)
 
 void labelled_list_take(struct labelled_list *list)
 {
+	activity_begin("read the labels of all disks");
 	labelled_list_recall(list);
 	label_scan_take(LABEL_SCAN_ALL, LABEL_DISK_HURRIED_MS, &list->scan);
 	for (size_t i = 0; i < list->scan.count; i++) {
@@ -75,6 +77,7 @@ void labelled_list_take(struct labelled_list *list)
 		mirror->is_intact |= label->kind == LABEL_VALID && !label->is_overwritten;
 	}
 	sort_mirrors(list);
+	activity_end();
 }
 
 /* Every daemon saves the disks of all mirrors that any node has used, and tells a daemon that joins. */

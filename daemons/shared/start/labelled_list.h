@@ -7,14 +7,6 @@
 #include "daemons/shared/labels/label_scan.h"
 #include "daemons/shared/labels/label_update.h"
 
-/* Options in the record (cluster/state/label/label.h). */
-#define LABELLED_UNFINISHED       "state=new" /* "clogctl create" has not ended */
-#define LABELLED_BY_PACEMAKER     "start=pacemaker"
-#define LABELLED_RESERVE          "size=reserve" /* the size includes that of LOGARGS_RESERVE */
-#define LABELLED_SPREAD_READS     "reads=spread"
-#define LABELLED_BLOCK_ON_ERROR   "log=block_on_error"
-#define LABELLED_INTEGRATED_FLUSH "log=integrated_flush"
-
 /* A destroyed mirror gets a last disk set with this identity, from which nodes that were down learn of its end. */
 #define LABELLED_DESTROYED "destroyed"
 

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/shared/activity.h"
 #include "daemons/shared/client/client.h"
 #include "daemons/shared/client/json_read.h"
 #include "daemons/shared/client/start_ask.h"
@@ -19,15 +20,31 @@
 
 #define AGAIN_MS 300
 
+struct configuration {
+	cmap_handle_t cmap;
+	bool has_failed;
+};
+
+/* The caller frees the text. NULL: there is no such key, or it cannot be read. */
+static char *read_key(struct configuration *configuration, const char *key)
+{
+	char *text;
+	cs_error_t result = cmap_get_string(configuration->cmap, key, &text);
+
+	configuration->has_failed |= result != CS_OK && result != CS_ERR_NOT_EXIST;
+	return result == CS_OK ? text : NULL;
+}
+
 /* Adds a text of Corosync's configuration to a hash. False: there is no such key. */
-static bool hash_node_key(cmap_handle_t cmap, unsigned int index, const char *member,
-			  uint64_t *hash)
+static bool hash_node_key(struct configuration *configuration, unsigned int index,
+			  const char *member, uint64_t *hash)
 {
 	char key[CMAP_KEYNAME_MAXLEN];
 	char *text;
 
 	(void)snprintf(key, sizeof(key), "nodelist.node.%u.%s", index, member);
-	if (cmap_get_string(cmap, key, &text) != CS_OK)
+	text = read_key(configuration, key);
+	if (!text)
 		return false;
 	*hash = bytes_hash(*hash, text, strlen(text) + 1);
 	free(text);
@@ -35,15 +52,15 @@ static bool hash_node_key(cmap_handle_t cmap, unsigned int index, const char *me
 }
 
 /* The order of the nodes does not matter. 0: there is no node list. */
-static uint64_t hash_node_list(cmap_handle_t cmap)
+static uint64_t hash_node_list(struct configuration *configuration)
 {
 	uint64_t sum = 0;
 
 	for (unsigned int index = 0;; index++) {
 		uint64_t hash = BYTES_HASH_START;
-		bool has_name = hash_node_key(cmap, index, "name", &hash);
+		bool has_name = hash_node_key(configuration, index, "name", &hash);
 
-		if (!hash_node_key(cmap, index, "ring0_addr", &hash) && !has_name)
+		if (!hash_node_key(configuration, index, "ring0_addr", &hash) && !has_name)
 			return sum;
 		sum += hash;
 	}
@@ -59,28 +76,28 @@ static void name_standalone_node(struct label_cluster *cluster)
 		       bytes_hash(BYTES_HASH_START, host, strcspn(host, ".")));
 }
 
-void labelled_read_cluster(struct label_cluster *cluster)
+bool labelled_read_cluster(struct label_cluster *cluster)
 {
-	cmap_handle_t cmap;
+	struct configuration configuration = {0};
 	uint64_t nodes;
-	char *text;
+	char *name;
 
 	*cluster = (struct label_cluster){0};
-	if (cmap_initialize(&cmap) != CS_OK) {
+	if (cmap_initialize(&configuration.cmap) != CS_OK) {
 		name_standalone_node(cluster);
-		return;
+		return false;
 	}
-	if (cmap_get_string(cmap, "totem.cluster_name", &text) == CS_OK) {
-		(void)snprintf(cluster->name, sizeof(cluster->name), "%s", text);
-		free(text);
-	}
-	nodes = hash_node_list(cmap);
-	(void)cmap_finalize(cmap);
+	name = read_key(&configuration, "totem.cluster_name");
+	(void)snprintf(cluster->name, sizeof(cluster->name), "%s", name ? name : "");
+	free(name);
+	nodes = hash_node_list(&configuration);
+	(void)cmap_finalize(configuration.cmap);
 	if (nodes)
 		(void)snprintf(cluster->nodes, sizeof(cluster->nodes), "%016" PRIx64, nodes);
 	for (char *at = cluster->name; *at; at++)
 		if (*at < ' ' || *at > '~')
 			*at = '?';
+	return !configuration.has_failed;
 }
 
 /* Returns the error of client_ask(). `unfenced`: a node of the other half of the cluster whose fencing clogd waits for, or 0. */
@@ -103,6 +120,7 @@ static int ask_status(struct labelled_node *node, bool *is_ready, uint64_t *unfe
 			    ? json_object_get_uint64(json_object_array_get_idx(other_half, 0))
 			    : 0;
 	node->member_count = json_length(json_member(own, "members"));
+	node->has_corosync = json_number(own, "configured_nodes");
 	node->has_fencing = json_flag(json_member(own, "settings"), "fencing");
 	error = own ? 0 : -EBADMSG;
 	json_object_put(status);
@@ -114,6 +132,7 @@ int labelled_await_daemon(struct reporter reporter, struct labelled_node *node)
 {
 	uint64_t until_ms = clock_now_ms() + START_LIMIT_MS;
 
+	activity_begin("hear from clogd that it has quorum");
 	for (;;) {
 		bool is_ready = false;
 		uint64_t unfenced = 0;
@@ -136,7 +155,14 @@ int labelled_await_daemon(struct reporter reporter, struct labelled_node *node)
 					     "start Corosync and clogd on more nodes");
 		clock_pause_ms(AGAIN_MS);
 	}
-	labelled_read_cluster(&node->cluster);
+	activity_begin("read Corosync's configuration");
+	/* A start writes the cluster's name into the labels, and other nodes would take the mirror for a stranger's. */
+	while (!labelled_read_cluster(&node->cluster) && node->has_corosync) {
+		if (clock_now_ms() >= until_ms)
+			return reporter_fail(reporter, "cannot read Corosync's configuration");
+		clock_pause_ms(AGAIN_MS);
+	}
+	activity_end();
 	return 0;
 }
 

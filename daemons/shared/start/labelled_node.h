@@ -11,10 +11,11 @@ struct labelled_node {
 	uint64_t id;
 	size_t member_count;
 	bool has_fencing;
+	bool has_corosync;
 };
 
-/* From Corosync. If that does not run, the name is empty, and this host is the only node. */
-void labelled_read_cluster(struct label_cluster *cluster);
+/* From Corosync. False: that has not told all. If it does not run, the name is empty, and this host is the only node. */
+bool labelled_read_cluster(struct label_cluster *cluster);
 /* Waits a while for a daemon that has just started to join the cluster and to have quorum. Returns the exit status. */
 int labelled_await_daemon(struct reporter reporter, struct labelled_node *node);
 

@@ -18,11 +18,13 @@
 #include "common/memory.h"
 #include "common/planted.h"
 #include "common/text_append.h"
+#include "daemons/shared/activity.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/disks/disk_claim.h"
 #include "daemons/shared/disks/disk_placeholder.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/labels/label_member.h"
+#include "daemons/shared/paths.h"
 #include "daemons/shared/start/attempt_internal.h"
 #include "daemons/shared/start/labelled_device.h"
 #include "daemons/shared/start/labelled_expected.h"
@@ -39,6 +41,18 @@ static bool is_patient(const struct attempt *attempt)
 static bool is_overdue(const struct attempt *attempt)
 {
 	return clock_now_ms() - attempt->start->begun_ms >= START_LIMIT_MS;
+}
+
+/* The present activity has failed. That may pass, unlike a refusal. */
+static enum outcome try_again(struct attempt *attempt, const char *why)
+{
+	(void)attempt_refuse(attempt, "cannot %s: %s", activity_text(), why);
+	if (!is_patient(attempt))
+		return UP_FAILED;
+	if (!attempt->start->has_named_failure)
+		attempt_warn(attempt, "%s; trying again", attempt->reason);
+	attempt->start->has_named_failure = true;
+	return UP_AGAIN;
 }
 
 /* --- the labels --- */
@@ -200,10 +214,11 @@ static bool was_never_started(const struct label_record *record)
 
 static enum outcome store_record(struct attempt *attempt, enum outcome outcome)
 {
-	int error = label_file_store(&attempt->record);
+	int error;
 
-	return error ? attempt_refuse(attempt, "cannot write to /run/clogd: %s", strerror(-error))
-		     : outcome;
+	activity_begin("write to " PROCESS_RUN_DIR);
+	error = label_file_store(&attempt->record);
+	return error ? try_again(attempt, strerror(-error)) : outcome;
 }
 
 /* Other nodes may have seen a later label on a disk. The next attempt reads it again, for it may have got that just now. */
@@ -224,14 +239,16 @@ static enum outcome tell_daemon(struct attempt *attempt)
 	struct label_record *record = &attempt->record;
 	bool is_proof =
 		label_is_proof(record, &attempt->reading->group) || was_never_started(record);
+	enum outcome outcome = store_record(attempt, UP_GO_ON);
 
-	if (store_record(attempt, UP_GO_ON) != UP_GO_ON)
-		return UP_FAILED;
+	if (outcome != UP_GO_ON)
+		return outcome;
+	activity_begin("give clogd its label");
 	if (!labelled_tell_daemon(attempt->start->has_forced ? "trust"
 				  : is_proof                 ? "prove"
 							     : "learn",
 				  record->uuid))
-		return attempt_refuse(attempt, "clogd does not take its label, or has ended");
+		return try_again(attempt, "clogd does not take it, or has ended");
 	if (labelled_is_destroyed(record->uuid)) {
 		labelled_forget(record->uuid);
 		return attempt_refuse(attempt,
@@ -254,7 +271,7 @@ static enum outcome follow_answer(struct attempt *attempt)
 	if (answer->verdict == ANSWER_READY)
 		return UP_GO_ON;
 	if (answer->verdict == ANSWER_NONE)
-		return attempt_refuse(attempt, "clogd does not answer");
+		return try_again(attempt, "clogd does not answer");
 	if (answer->verdict == ANSWER_WAITS ? !is_overdue(attempt) : is_patient(attempt))
 		return UP_AGAIN;
 	attempt_describe_flaws(attempt, answer->places_in_use, attempt->reason,
@@ -410,8 +427,7 @@ static bool is_left_out(enum flaw flaw)
 	       flaw == FLAW_READ_ONLY;
 }
 
-static enum outcome map_disks(struct attempt *attempt, char devices[DISK_PLACES][DISK_NUMBER_SIZE],
-			      struct table_request *request)
+static enum outcome map_disks(struct attempt *attempt, char devices[DISK_PLACES][DISK_NUMBER_SIZE])
 {
 	const struct label_record *record = &attempt->record;
 
@@ -422,6 +438,7 @@ static enum outcome map_disks(struct attempt *attempt, char devices[DISK_PLACES]
 
 		if (!(mirror_shape_places(&record->shape) & PLACE_BIT(place)))
 			continue;
+		activity_begin("use %s", labelled_disk_name(attempt->places[place].number).text);
 		/* clogd finds a disk that is left out here when that can be used. */
 		if (label_is_id(id))
 			error = label_member_map(record->name, id,
@@ -432,13 +449,12 @@ static enum outcome map_disks(struct attempt *attempt, char devices[DISK_PLACES]
 			error = disk_placeholder(place, devices[place]);
 		else
 			memcpy(devices[place], attempt->places[place].number, DISK_NUMBER_SIZE);
+		if (error == -EBUSY)
+			return attempt_refuse(attempt,
+					      "cannot %s: something else on this node has it open",
+					      activity_text());
 		if (error)
-			return attempt_refuse(
-				attempt, "cannot use %s: %s",
-				labelled_disk_name(attempt->places[place].number).text,
-				error == -EBUSY ? "something else on this node has it open"
-						: strerror(-error));
-		labelled_device_put(request, place, devices[place]);
+			return try_again(attempt, strerror(-error));
 	}
 	return UP_GO_ON;
 }
@@ -454,8 +470,10 @@ static int update_labels(const struct attempt *attempt, uint32_t layout_id)
 		.cluster = &up->node.cluster,
 		.timeout_ms = LABEL_DISK_PATIENT_MS,
 	};
-	int error = label_update(attempt->mirror->uuid, &update);
+	int error;
 
+	activity_begin("write its labels");
+	error = label_update(attempt->mirror->uuid, &update);
 	attempt->start->has_advanced |= update.advances && !error;
 	(void)labelled_tell_daemon("keep", attempt->mirror->uuid);
 	return error;
@@ -476,6 +494,7 @@ static enum outcome await_attached(struct attempt *attempt)
 {
 	uint64_t until_ms = clock_now_ms() + START_LIMIT_MS;
 
+	activity_begin("have clogd accept its table");
 	for (;;) {
 		(void)start_ask(attempt->mirror->uuid, attempt->record.shape.devices_id, 0, false,
 				&attempt->answer);
@@ -494,7 +513,7 @@ static enum outcome await_attached(struct attempt *attempt)
 }
 
 /* The table names all disks in their usual order. If the legs in use are others, clogd is about to replace it. */
-static size_t count_readable_legs(const struct attempt *attempt)
+static uint8_t count_readable_legs(const struct attempt *attempt)
 {
 	const struct legs_entry *entry = &attempt->record.entry;
 
@@ -508,29 +527,29 @@ static size_t count_readable_legs(const struct attempt *attempt)
 
 static enum outcome create_devices(struct attempt *attempt)
 {
-	char devices[DISK_PLACES][DISK_NUMBER_SIZE];
-	struct table_request request;
-	char line[TABLE_LINE_SIZE];
+	struct labelled_start start = {
+		.record = &attempt->record,
+		.disks.list.shape = attempt->record.shape,
+		.first_leg = attempt->answer.first_leg,
+		.readable_legs = count_readable_legs(attempt),
+		.is_nosync = attempt->up->is_nosync && !attempt->record.entry.epoch &&
+			     !attempt->answer.used_by_others,
+	};
+	enum outcome outcome = map_disks(attempt, start.disks.numbers);
 	int error;
 
-	labelled_device_describe(&attempt->record, &request);
-	if (attempt->up->is_nosync && !attempt->record.entry.epoch &&
-	    !attempt->answer.used_by_others)
-		request.sync = LOG_SYNC_NONE;
-	if (map_disks(attempt, devices, &request) != UP_GO_ON)
-		return UP_FAILED;
-	table_line_put_first(&request, attempt->answer.first_leg);
-	if (table_line(&request, line, sizeof(line), attempt->reason, sizeof(attempt->reason)))
-		return UP_FAILED;
+	if (outcome != UP_GO_ON)
+		return outcome;
 	error = update_labels(attempt, label_record_layout(&attempt->record).devices_id);
 	if (error)
 		(void)attempt_refuse(attempt, "cannot write its labels: %s",
 				     label_disk_error_text(error));
-	else if ((error = labelled_device_create(attempt->mirror->name, line,
-						 count_readable_legs(attempt))))
+	else if ((error = labelled_device_create(attempt->mirror->name, &start)) == -EINVAL)
 		(void)attempt_refuse(attempt,
 				     "the kernel or clogd refuses its table (%s): see their logs",
 				     strerror(-error));
+	else if (error && error != -ENOPKG)
+		(void)try_again(attempt, strerror(-error));
 	if (error == -ENOPKG)
 		return attempt_refuse(
 			attempt, "the kernel lacks the module dm-mirror or dm-delay: install "
@@ -571,14 +590,26 @@ static enum outcome start_mirror(struct attempt *attempt)
 
 static enum outcome take_steps(struct attempt *attempt)
 {
-	static enum outcome (*const steps[])(struct attempt * attempt) = {
-		read_labels,    check_labels, tell_daemon,  check_generations, follow_answer,
-		convert_record, check_disks,  check_claims, start_mirror,
+	static const struct {
+		enum outcome (*take)(struct attempt *attempt);
+		const char *activity;
+	} steps[] = {
+		{read_labels, "read its labels"},
+		{check_labels, "check its labels"},
+		{tell_daemon, "check its labels"},
+		{check_generations, "check its labels"},
+		{follow_answer, "ask clogd whether it may start"},
+		{convert_record, "convert its labels"},
+		{check_disks, "check its disks"},
+		{check_claims, "check its disks"},
+		{start_mirror, "check its disks"},
 	};
 	enum outcome outcome = UP_GO_ON;
 
-	for (size_t i = 0; outcome == UP_GO_ON; i++)
-		outcome = steps[i](attempt);
+	for (size_t i = 0; outcome == UP_GO_ON; i++) {
+		activity_begin("%s", steps[i].activity);
+		outcome = steps[i].take(attempt);
+	}
 	return outcome;
 }
 
@@ -613,9 +644,9 @@ static enum outcome try_mirror(struct attempt *attempt)
 	else if (error == -EEXIST)
 		outcome = attempt_refuse(attempt, "another device has that name");
 	else if (error)
-		outcome = attempt_refuse(attempt, "%s",
-					 error == -EBUSY ? "another command starts or stops it"
-							 : strerror(-error));
+		outcome = error == -EBUSY
+				  ? attempt_refuse(attempt, "another command starts or stops it")
+				  : try_again(attempt, strerror(-error));
 	else
 		outcome = confirm_running(attempt);
 	if (outcome != UP_AGAIN && !attempt->up->is_dry_run)
@@ -673,12 +704,14 @@ int labelled_up(const struct labelled_up *up, struct labelled_list *list, const 
 				     "Waiting for the disks of %s, or for other nodes",
 				     waiting->word);
 		has_said = true;
+		activity_end();
 		clock_pause_ms(AGAIN_MS);
 		waited_ms = clock_now_ms() - begun_ms;
 		labelled_list_free(list);
 		labelled_list_take(list);
 		labelled_list_judge(list, &up->node.cluster);
 	}
+	activity_end();
 	free(starts);
 	return status;
 }

@@ -6,6 +6,10 @@
 #include "daemons/shared/start/labelled_list.h"
 #include "daemons/shared/start/labelled_node.h"
 
+/* The options of a start that an administrator asks of all nodes. */
+#define LABELLED_UP_BY_HAND \
+	((struct label_options){.cleared = {LABELLED_BY_PACEMAKER, LABELLED_UNFINISHED}})
+
 struct labelled_up {
 	struct reporter reporter;
 	struct labelled_node node;

@@ -11,6 +11,7 @@
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/start/labelled_all.h"
 #include "daemons/shared/start/labelled_down.h"
+#include "daemons/shared/start/labelled_many.h"
 #include "daemons/shared/tasks/label_task.h"
 
 static const char *const actions[] = {
@@ -43,7 +44,7 @@ static int start_all(const struct labelled_up *up, struct labelled_list *list)
 {
 	size_t count;
 	char **names = labelled_all_choose(up, list, false, &count);
-	int status = labelled_up(up, list, (const char *const *)names, count);
+	int status = labelled_many_up(up, list, (const char *const *)names, count);
 
 	for (size_t i = 0; i < count; i++)
 		free(names[i]);
@@ -52,14 +53,17 @@ static int start_all(const struct labelled_up *up, struct labelled_list *list)
 }
 
 static int start(struct reporter reporter, enum on_node_action action, const char *const *words,
-		 size_t count)
+		 size_t count, uint64_t except)
 {
 	struct labelled_up up = {.reporter = reporter, .is_dry_run = action == ON_NODE_CHECK_UP};
 	struct labelled_list list;
 	int status = labelled_await_daemon(reporter, &up.node);
 
-	if (status)
+	if (status || up.node.id == except)
 		return status;
+	/* Only "clogctl up --all" names no mirror, and this node may write the labels before that command does. */
+	if (!count)
+		up.options = LABELLED_UP_BY_HAND;
 	labelled_list_take(&list);
 	labelled_list_judge(&list, &up.node.cluster);
 	status = count ? labelled_up(&up, &list, words, count) : start_all(&up, &list);
@@ -105,14 +109,14 @@ static int remember(struct reporter reporter, const char *const *words)
 }
 
 static int act(struct reporter reporter, enum on_node_action action, const char *const *words,
-	       size_t count)
+	       size_t count, uint64_t except)
 {
 	if (action == ON_NODE_DOWN || action == ON_NODE_CHECK_DOWN)
 		return labelled_down(reporter, words, count, action == ON_NODE_CHECK_DOWN);
 	if (action == ON_NODE_REMEMBER)
 		return count == 4 ? remember(reporter, words) : CTL_USAGE;
 	if (action != ON_NODE_FORGET)
-		return start(reporter, action, words, count);
+		return start(reporter, action, words, count, except);
 	for (size_t i = 0; i < count; i++)
 		labelled_forget(words[i]);
 	return CTL_FINE;
@@ -132,5 +136,6 @@ int node_task_run(struct reporter reporter, struct json_object *task)
 		is_valid = (words[i] = json_object_get_string(json_at(list, i)));
 	if (!is_valid || action == ACTIONS)
 		return reporter_fail(reporter, "its clogd cannot do that: upgrade it");
-	return act(reporter, (enum on_node_action)action, words, count);
+	return act(reporter, (enum on_node_action)action, words, count,
+		   json_number(task, NODE_TASK_EXCEPT));
 }

@@ -8,6 +8,8 @@
 #include "daemons/shared/start/reporter.h"
 
 #define NODE_TASK_WORDS_MAX 128
+/* A member that the task of a start may have: the ID of a node that has nothing to do. */
+#define NODE_TASK_EXCEPT "except"
 
 enum on_node_action {
 	ON_NODE_UP,         /* words: UUIDs; none: all that the node sees */

@@ -64,55 +64,31 @@ int dm_table_state(const char *name, struct dm_state *state)
 	return 0;
 }
 
-/* --- its table --- */
+/* --- creating and removing it --- */
 
-void labelled_device_describe(const struct label_record *record, struct table_request *request)
+static const struct table *make_table(const struct labelled_start *start)
 {
-	*request = (struct table_request){.size_sectors = record->shape.size_sectors,
-					  .devices_id = record->shape.devices_id};
-}
-
-void labelled_device_put(struct table_request *request, uint8_t place, const char *number)
-{
-	(place == LEGS_LOG_PLACE ? &request->log : &request->legs[place])->number =
-		san_parse_number(number);
-}
-
-void table_line_put_first(struct table_request *request, uint8_t place)
-{
-	request->first_leg = place;
-}
-
-int table_line(const struct table_request *request, char *line, size_t line_size, char *reason,
-	       size_t reason_size)
-{
+	const struct mirror_shape *shape = &start->disks.list.shape;
 	struct process *process = process_current();
 	struct arena *arena = &process->world->arena;
 	struct san_devices *devices = arena_new(arena, sizeof(*devices));
 	const struct table table = {
-		.region_count = (uint32_t)(request->size_sectors /
+		.region_count = (uint32_t)(shape->size_sectors /
 					   process->mirror->settings.region_size_sectors),
-		.devices_id = request->devices_id,
-		.sync = request->sync,
-		.definition = mirror_definition(process->mirror, request->devices_id),
-		.first_leg = request->first_leg,
+		.devices_id = shape->devices_id,
+		.sync = start->is_nosync ? LOG_SYNC_NONE : LOG_SYNC_DEFAULT,
+		.definition = mirror_definition(process->mirror, shape->devices_id),
+		.first_leg = start->first_leg,
 		.devices = devices,
 	};
 
-	(void)line_size;
-	(void)reason;
-	(void)reason_size;
-	for (uint8_t place = 0; place < LEGS_MAX; place++)
-		devices->numbers[place] = (uint32_t)request->legs[place].number;
-	devices->numbers[LEGS_LOG_PLACE] = (uint32_t)request->log.number;
-	process->table = arena_copy(arena, &table, sizeof(table));
-	*line = '\0';
-	return 0;
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		if (*start->disks.numbers[place])
+			devices->numbers[place] = san_parse_number(start->disks.numbers[place]);
+	return arena_copy(arena, &table, sizeof(table));
 }
 
-/* --- creating and removing it --- */
-
-static void start(struct mapped_device *device, size_t readable)
+static void resume(struct mapped_device *device, size_t readable)
 {
 	struct read_table reads = {.count = (uint32_t)readable};
 
@@ -144,21 +120,20 @@ static void start(struct mapped_device *device, size_t readable)
 	}
 }
 
-int labelled_device_create(const char *name, const char *line, size_t readable)
+int labelled_device_create(const char *name, const struct labelled_start *start)
 {
 	const struct process *process = process_current();
 	struct mapped_device *device = mapped_device_new(process->node->kernel, process->mirror);
 	int error;
 
 	(void)name;
-	(void)line;
 	*own_device() = device;
 	fiber_lock(&device->administration);
-	error = mapped_device_load(device, process->table);
+	error = mapped_device_load(device, make_table(start));
 	if (error)
 		*own_device() = NULL;
 	else
-		start(device, readable);
+		resume(device, start->readable_legs);
 	fiber_unlock(&device->administration);
 	return error;
 }

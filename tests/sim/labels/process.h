@@ -14,7 +14,6 @@
 struct legs_layout;
 struct mirror;
 struct node;
-struct table;
 struct world;
 
 struct process {
@@ -22,7 +21,6 @@ struct process {
 	struct node *node;
 	struct mirror *mirror;
 	struct own_record record;       /* what a request to the helper carries */
-	struct table *table;            /* the last one that table_line() was asked for */
 	const struct legs_layout *used; /* that of shared/legs.h, when its attempt to start began */
 };
 

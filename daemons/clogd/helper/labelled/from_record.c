@@ -5,28 +5,7 @@
 
 #include "daemons/clogd/helper/labelled/members.h"
 #include "daemons/shared/labels/label_member.h"
-
-static const char *device_at(const struct disk_devices *disks, uint8_t place)
-{
-	return *disks->numbers[place] ? disks->numbers[place] : MIRROR_NO_DEVICE;
-}
-
-/* The other words of a labelled mirror's line stay as they were when it started. `line` borrows from `disks`. */
-static void put_disks(const struct disk_devices *disks, struct mirror_line *line)
-{
-	const struct mirror_shape *shape = &disks->list.shape;
-
-	line->devices_id = shape->devices_id;
-	line->first_leg = 0;
-	line->leg_count = shape->count;
-	line->spare_count = shape->spares;
-	for (uint8_t place = 0; place < shape->count; place++)
-		line->legs[place] = (struct mirror_leg){device_at(disks, place), "0"};
-	for (uint8_t i = 0; i < shape->spares; i++)
-		line->spares[i] = device_at(disks, shape->count - shape->spares + i);
-	mirror_line_set_log(line, shape->has_log ? device_at(disks, LEGS_LOG_PLACE) : NULL,
-			    mirror_line_switches(line));
-}
+#include "daemons/shared/stack/record_line.h"
 
 /* -1: the device is that of a disk which has left, or stands in for a missing leg. */
 static int place_of(const struct disk_devices *disks, const char *device)
@@ -78,6 +57,7 @@ static bool list_disks(const struct legs_request *request, uint32_t live_id, str
 
 int from_record_describe(const struct legs_request *request, struct legs_mirror *mirror)
 {
+	const struct record_settings settings = record_settings_of_table(&mirror->live);
 	struct disk_devices *disks = &mirror->disks;
 	struct disk_list list;
 	int error;
@@ -87,11 +67,9 @@ int from_record_describe(const struct legs_request *request, struct legs_mirror 
 	error = label_member_find_devices(&list, disks);
 	if (!error && members_attach(request->uuid, &request->record.disks, &disks->list))
 		error = label_member_find_devices(&list, disks);
-	if (!error)
-		error = mirror_line_parse(mirror->table.parameters, &mirror->configured);
 	if (error)
 		return error;
-	put_disks(disks, &mirror->configured);
+	record_line_make(&settings, disks, &mirror->configured);
 	find_live_places(mirror);
 	mirror->redefined_sectors = list.shape.size_sectors;
 	if (disks->list.shape.size_sectors < mirror->table.length_sectors)

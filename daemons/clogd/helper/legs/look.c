@@ -20,6 +20,7 @@
 #include "daemons/clogd/helper/stack/find.h"
 #include "daemons/clogd/helper/stack/observe.h"
 #include "daemons/clogd/helper/tables/known_disks.h"
+#include "daemons/shared/activity.h"
 #include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/split_mirror.h"
 #include "daemons/shared/files/change_note.h"
@@ -189,8 +190,10 @@ int look_at_disks(const struct legs_request *request, struct helper_legs *answer
 	uint16_t displaced;
 	uint16_t to_reload;
 	struct label_findings labels;
-	int error = find_mirror(request, &mirror);
+	int error;
 
+	activity_begin("find its devices and disks");
+	error = find_mirror(request, &mirror);
 	if (error)
 		return error;
 	if (abandoned_check(&mirror.names))
@@ -205,8 +208,10 @@ int look_at_disks(const struct legs_request *request, struct helper_legs *answer
 				 &disks);
 	/* Before the probes, or a leg that fails in between would seem to work again. A later error causes another look. */
 	sight->errors = read_errors(request, &mirror, &sight->read_errors);
+	activity_begin("probe its disks");
 	probe_disks(request, &mirror, &disks, places.live | places.agreed, findings);
 	sight->unfit = fit_find_unfit(request, &mirror, findings);
+	activity_begin("read its labels");
 	labels = leg_labels_judge(request, &mirror, places.live | places.agreed, findings);
 	/* A disk that has another WWID while it is in use has none of the data. */
 	failing = (disks.strangers & places.agreed) | mirror.misdirected;
@@ -238,15 +243,21 @@ int look_at_disks(const struct legs_request *request, struct helper_legs *answer
 	return 0;
 }
 
-static bool had_errors(const char *name)
+static bool needs_look(const struct device_entry *entry)
 {
 	struct kernel_status status;
 	struct legs_names names;
 	bool is_split;
 
-	return (read_status(name, &status) && status.letters[strspn(status.letters, "A")]) ||
-	       (split_names_find(name, &names, &is_split) == 0 && is_split &&
-		split_mirror_reads(&names, NULL).had_errors);
+	if (split_names_find(entry->name, &names, &is_split))
+		is_split = false;
+	if (is_split && abandoned_check(&names)) {
+		abandoned_remove(&names);
+		return false;
+	}
+	return change_note_exists(entry->uuid) ||
+	       (read_status(entry->name, &status) && status.letters[strspn(status.letters, "A")]) ||
+	       (is_split && split_mirror_reads(&names, NULL).had_errors);
 }
 
 /*
@@ -260,8 +271,7 @@ int look_list_errors(const struct helper_request *request)
 	int error = *names ? device_dm_scan_named(names, &list) : device_dm_scan(&list);
 
 	for (size_t i = 0; i < list.count; i++)
-		if (!abandoned_remove(list.entries[i].name) &&
-		    (change_note_exists(list.entries[i].uuid) || had_errors(list.entries[i].name)))
+		if (needs_look(&list.entries[i]))
 			helper_answer(&list.entries[i], sizeof(list.entries[i]));
 	device_list_free(&list);
 	return error;

@@ -1,16 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/clogd/helper/stack/abandoned.h"
 
-#include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/dm_table.h"
-
-static int remove_if_there(const char *name)
-{
-	struct dm_state state;
-	int error = dm_table_state(name, &state);
-
-	return error || !state.exists ? error : dm_table_remove(name);
-}
+#include "daemons/shared/stack/executor.h"
 
 bool abandoned_check(const struct legs_names *names)
 {
@@ -22,14 +14,12 @@ bool abandoned_check(const struct legs_names *names)
 	       !(write.suspended && user.exists);
 }
 
-bool abandoned_remove(const char *name)
+/* Without a top device that names them, they are left over from a change of legs. */
+void abandoned_remove(const struct legs_names *names)
 {
-	struct legs_names names;
-	bool is_split;
+	struct executor executor = {.names = names};
 
-	if (split_names_find(name, &names, &is_split) < 0 || !is_split || !abandoned_check(&names))
-		return false;
-	(void)remove_if_there(names.write);
-	(void)remove_if_there(names.read);
-	return true;
+	executor.observed.devices[STACK_WRITE].exists = true;
+	executor.observed.devices[STACK_READ].exists = true;
+	(void)executor_run(&executor);
 }

@@ -9,7 +9,6 @@
 #include "daemons/shared/dm/legs_plan.h"
 
 bool abandoned_check(const struct legs_names *names);
-/* `name`: of the device with the mirror target. False: the devices are still needed. */
-bool abandoned_remove(const char *name);
+void abandoned_remove(const struct legs_names *names);
 
 #endif

@@ -6,31 +6,29 @@
 
 #include "common/text_append.h"
 #include "daemons/clogd/helper/labelled/leg_labels.h"
-#include "daemons/clogd/helper/stack/apply.h"
 #include "daemons/clogd/helper/stack/device_actions.h"
 #include "daemons/clogd/helper/stack/find.h"
 #include "daemons/clogd/helper/stack/observe.h"
+#include "daemons/shared/activity.h"
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/files/change_note.h"
 #include "daemons/shared/paths.h"
+#include "daemons/shared/stack/executor.h"
 
 struct change {
 	const struct legs_request *request;
 	struct helper_legs *answer;
-	enum stack_barrier barrier;
 	struct legs_mirror mirror;
-	struct stack_observed observed;
-	struct stack_wanted wanted;
-	struct stack_step step; /* the next one */
+	struct executor executor;
 };
 
-/* Returns `error`. The daemon explains some errors better, and gives their remedy. */
-static int explain(struct change *change, int error, const char *verb, const char *object)
+/* Returns `error`, which is that of the present activity. The daemon explains some errors better, and gives their remedy. */
+static int explain(struct change *change, int error)
 {
 	struct helper_legs *answer = change->answer;
 
 	if (error && error != DEVICE_GONE && error != -ENOPKG && error != -ENXIO && !*answer->cause)
-		text_append(answer->cause, sizeof(answer->cause), "cannot %s %s: %s", verb, object,
+		text_append(answer->cause, sizeof(answer->cause), "cannot %s: %s", activity_text(),
 			    strerror(-error));
 	return error;
 }
@@ -38,72 +36,74 @@ static int explain(struct change *change, int error, const char *verb, const cha
 static int find(struct change *change)
 {
 	const struct legs_request *request = change->request;
-	int error = find_mirror(request, &change->mirror);
+	int error;
 
+	activity_begin("find its devices and disks");
+	error = find_mirror(request, &change->mirror);
 	if (!error && request->has_layout &&
 	    !legs_layout_is_valid(&request->layout, (uint8_t)change->mirror.configured.leg_count))
 		error = -EINVAL;
-	return explain(change, error, "find", "its devices and disks");
+	return explain(change, error);
+}
+
+static int lock_one(struct change *change, const char *name)
+{
+	struct helper_legs *answer = change->answer;
+	int error;
+
+	activity_begin("lock " PROCESS_TABLE_LOCK, name);
+	error = device_lock_name(name);
+	if (error == -EBUSY)
+		text_append(answer->cause, sizeof(answer->cause),
+			    "another process holds the lock " PROCESS_TABLE_LOCK, name);
+	return explain(change, error);
 }
 
 /* The lower mirror needs a lock of its own, because other helpers suspend it for a moment now and then. */
 static int lock(struct change *change)
 {
 	const struct legs_mirror *mirror = &change->mirror;
-	int error = device_lock_name(mirror->names.user);
+	int error = lock_one(change, mirror->names.user);
 
-	if (!error && mirror->is_split)
-		error = device_lock_name(mirror->names.write);
-	return error == -EBUSY ? error
-			       : explain(change, error, "take its lock in", PROCESS_RUN_DIR);
+	return error || !mirror->is_split ? error : lock_one(change, mirror->names.write);
 }
 
 static int observe(struct change *change)
 {
 	const struct legs_request *request = change->request;
-	int error = observe_stack(request, &change->mirror, &change->observed);
+	const struct legs_mirror *mirror = &change->mirror;
+	struct executor *executor = &change->executor;
+	int error;
 
+	activity_begin("read the state of its devices");
+	error = observe_stack(request, mirror, &executor->observed);
 	if (error)
-		return explain(change, error, "read", "the state of its devices");
-	change->wanted =
-		stack_wanted(request->has_layout ? &request->layout : NULL, &change->observed);
-	change->step = stack_next(&change->wanted, &change->observed, change->barrier);
+		return explain(change, error);
+	executor->names = &mirror->names;
+	executor->layout = request->has_layout ? &request->layout : NULL;
+	executor->line = request->has_layout ? &mirror->configured : &mirror->live;
+	executor->wanted = stack_wanted(executor->layout, &executor->observed);
 	return 0;
+}
+
+static struct stack_step next_step(const struct change *change)
+{
+	return executor_next(&change->executor);
 }
 
 static int take_step(struct change *change)
 {
-	static const char *const verbs[] = {
-		[STACK_CREATE] = "create",
-		[STACK_LOAD] = "load a table for",
-		[STACK_SUSPEND] = "suspend",
-		[STACK_RESUME] = "resume",
-		[STACK_CLEAR] = "clear the loaded table of",
-		[STACK_REMOVE] = "remove",
-	};
-	const struct stack_step step = change->step;
-	struct stack_table table = stack_table_to_load(&change->wanted, &change->observed, step);
-	int error = apply_step(change->request, &change->mirror, step, &table);
+	bool needs_accepted_table = next_step(change).needs_accepted_table;
+	int error = executor_take_step(&change->executor);
 
-	error = stack_advance(&change->observed, &change->wanted, step, error);
-	if (!error)
-		change->step = stack_next(&change->wanted, &change->observed, change->barrier);
-	if (error == -EAGAIN && step.needs_accepted_table)
-		return error;
-	return explain(change, error, verbs[step.action],
-		       observe_name(&change->mirror.names, step.role));
-}
-
-static bool has_step(const struct change *change)
-{
-	return change->step.action != STACK_DONE && change->step.action != STACK_WAIT;
+	return error == -EAGAIN && needs_accepted_table ? error : explain(change, error);
 }
 
 static int remove_left_overs(struct change *change)
 {
 	int error = 0;
 
-	while (!error && change->step.action == STACK_REMOVE)
+	while (!error && next_step(change).action == STACK_REMOVE)
 		error = take_step(change);
 	return error;
 }
@@ -116,8 +116,8 @@ static int find_again_if_removed(struct change *change)
 {
 	int error;
 
-	if (!change->mirror.is_split || change->observed.devices[STACK_WRITE].exists ||
-	    change->step.reason == STACK_GONE)
+	if (!change->mirror.is_split || change->executor.observed.devices[STACK_WRITE].exists ||
+	    next_step(change).reason == STACK_GONE)
 		return 0;
 	error = find(change);
 	return error ? error : observe(change);
@@ -126,16 +126,19 @@ static int find_again_if_removed(struct change *change)
 /* A step fails if somebody removes the mirror meanwhile. Nothing that was made for it may stay then. */
 static bool was_removed(struct change *change)
 {
-	return observe(change) == 0 && !change->observed.devices[STACK_TOP].exists &&
+	return observe(change) == 0 && !change->executor.observed.devices[STACK_TOP].exists &&
 	       remove_left_overs(change) == 0;
 }
 
 /* Writes are paused during the second half, so that does not write the same note again. */
 static void note_change(const struct change *change)
 {
-	uint64_t sectors = stack_changing_sectors(&change->wanted, &change->observed);
+	uint64_t sectors =
+		stack_changing_sectors(&change->executor.wanted, &change->executor.observed);
 
-	if (!change->observed.is_changing || sectors != change->observed.changing_sectors)
+	activity_begin("write to " PROCESS_RUN_DIR);
+	if (!change->executor.observed.is_changing ||
+	    sectors != change->executor.observed.changing_sectors)
 		change_note_begin(change->request->uuid, sectors);
 }
 
@@ -144,6 +147,7 @@ static int run(struct change *change)
 {
 	int error;
 
+	activity_begin("lock its own memory");
 	device_actions_protect();
 	error = observe(change);
 	if (!error)
@@ -152,15 +156,16 @@ static int run(struct change *change)
 		error = find_again_if_removed(change);
 	if (error)
 		return error;
-	if (has_step(change))
+	if (executor_has_step(&change->executor))
 		note_change(change);
-	while (!error && has_step(change))
+	while (!error && executor_has_step(&change->executor))
 		error = take_step(change);
 	if (error && !was_removed(change))
 		return error;
-	if (change->step.action == STACK_DONE || change->step.reason == STACK_GONE)
+	activity_begin("write to " PROCESS_RUN_DIR);
+	if (next_step(change).action == STACK_DONE || next_step(change).reason == STACK_GONE)
 		change_note_end(change->request->uuid);
-	return stack_result(change->step);
+	return stack_result(next_step(change));
 }
 
 /* Needs no lock, which somebody else may hold for long. */
@@ -170,8 +175,8 @@ static bool has_nothing_to_do(struct change *change)
 
 	return request->has_layout &&
 	       change->mirror.live.devices_id == request->layout.devices_id &&
-	       observe(change) == 0 && change->step.action == STACK_DONE &&
-	       !change->observed.is_changing;
+	       observe(change) == 0 && next_step(change).action == STACK_DONE &&
+	       !change->executor.observed.is_changing;
 }
 
 static int lock_and_prepare(struct change *change)
@@ -187,29 +192,34 @@ static int lock_and_prepare(struct change *change)
 int change_prepare(const struct legs_request *request, struct helper_legs *answer)
 {
 	struct change change = {
-		.request = request, .answer = answer, .barrier = STACK_BARRIER_CLOSED};
+		.request = request, .answer = answer, .executor.barrier = STACK_BARRIER_CLOSED};
 	int error = find(&change);
 
 	if (!error && !has_nothing_to_do(&change))
 		error = lock_and_prepare(&change);
 	if (error)
 		return error;
-	if (change.step.action == STACK_DONE)
+	if (next_step(&change).action == STACK_DONE) {
+		activity_begin("write its labels");
 		leg_labels_refresh(request);
-	answer->ready_id =
-		change.step.reason == STACK_AT_BARRIER ? stack_wanted_id(&change.wanted) : 0;
+	}
+	answer->ready_id = next_step(&change).reason == STACK_AT_BARRIER
+				   ? stack_wanted_id(&change.executor.wanted)
+				   : 0;
 	return 0;
 }
 
 int change_resume(const struct legs_request *request, struct helper_legs *answer)
 {
 	struct change change = {
-		.request = request, .answer = answer, .barrier = STACK_BARRIER_OPEN};
+		.request = request, .answer = answer, .executor.barrier = STACK_BARRIER_OPEN};
 	int error = find(&change);
 
 	if (!error)
 		error = lock(&change);
-	if (!error)
-		error = explain(&change, leg_labels_secure(request), "write", "its labels");
+	if (error)
+		return error;
+	activity_begin("write its labels");
+	error = explain(&change, leg_labels_secure(request));
 	return error ? error : run(&change);
 }

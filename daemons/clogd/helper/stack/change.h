@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The two halves of a change of legs (HELPER_CHANGE and HELPER_USE). Each observes the mirror's devices, and applies the steps that
- * cluster/state/stack/stack.h chooses. They return 0 or a negative errno.
+ * The two halves of a change of legs (HELPER_CHANGE and HELPER_USE). Each observes the mirror's devices, and has the executor
+ * take the steps. They return 0 or a negative errno.
  */
 #ifndef CLOGD_DAEMONS_CHANGE_H
 #define CLOGD_DAEMONS_CHANGE_H

@@ -10,15 +10,13 @@
 #include <unistd.h>
 
 #include "daemons/clogd/devices/helper_answer.h"
-#include "daemons/shared/clock.h"
 #include "daemons/shared/device_node.h"
 #include "daemons/shared/disks/system_disk.h"
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/labels/device_find.h"
+#include "daemons/shared/stack/executor.h"
 
-#define RESUME_TRIES    100
-#define RESUME_PAUSE_MS 100
-#define READ_BYTES      4096
+#define READ_BYTES 4096
 
 static struct device_entry last_known(const struct helper_request *request)
 {
@@ -38,45 +36,15 @@ static int locate(struct device_entry *entry)
 }
 
 /*
- * The kernel does not count suspends. Our resume would end one that LVM made to change the devices underneath, or put a
- * loaded table into use too early.
- */
-static int check_idle(const struct device_entry *entry)
-{
-	struct device_state state;
-	int error = device_dm_state(entry, &state);
-
-	if (!error && (state.suspended || state.has_inactive_table))
-		error = -EBUSY;
-	return error;
-}
-
-/*
  * Our resume would put a table into use that is loaded during our suspend. So whoever loads tables holds this lock too
  * (clogd(8)), under either spelling of the name. We hold both until the request ends.
  */
-static int lock_table(const struct device_entry *entry)
+static int lock_table(const struct device_state *state)
 {
-	struct device_state state;
-	int error = device_dm_state(entry, &state);
+	int error = device_lock_name(state->name);
 
-	if (!error)
-		error = device_lock_name(state.name);
-	if (!error && strcmp(state.name, state.typed) != 0)
-		error = device_lock_name(state.typed);
-	return error;
-}
-
-/* Retries, because a device that stays suspended hangs its users. */
-static int resume(const struct device_entry *entry)
-{
-	int error = device_dm_resume(entry);
-
-	for (int i = 0; i < RESUME_TRIES && error && error != -ENXIO; i++) {
-		clock_pause_ms(RESUME_PAUSE_MS);
-		error = device_dm_resume(entry);
-	}
-	return error;
+	return error || strcmp(state->name, state->typed) == 0 ? error
+							       : device_lock_name(state->typed);
 }
 
 void device_actions_protect(void)
@@ -88,28 +56,18 @@ void device_actions_protect(void)
 	(void)mlockall(MCL_CURRENT);
 }
 
-static int suspend(const struct device_entry *entry)
-{
-	device_actions_protect();
-	return device_dm_suspend(entry);
-}
-
-static int cycle(const struct device_entry *entry)
-{
-	int error = suspend(entry);
-
-	return error ? error : resume(entry);
-}
-
 /*
  * The lower device of a split mirror (legs_plan.h) must not stay suspended: the top device could never take another
  * table, because it first waits for its I/O in flight.
  */
-static int check_may_suspend(const struct device_entry *entry, const struct device_state *state)
+static int check_may_suspend(const struct device_entry *entry)
 {
-	if (state->has_inactive_table)
-		return -EBUSY;
-	if (state->is_internal)
+	struct device_state state;
+	int error = device_dm_state(entry, &state);
+
+	if (error || state.suspended || state.has_inactive_table)
+		return error;
+	if (state.is_internal)
 		return -EOPNOTSUPP;
 	return system_disk_is("/proc/self/mountinfo", "/sys", entry->major_number,
 			      entry->minor_number)
@@ -117,48 +75,27 @@ static int check_may_suspend(const struct device_entry *entry, const struct devi
 		       : 0;
 }
 
-/* It does not matter who has suspended it, as long as nobody can read from it. */
-static int hold(const struct device_entry *entry)
+static int renew(const struct device_entry *entry, const struct device_state *state,
+		 const struct helper_request *request)
 {
-	struct device_state state;
-	int error = device_dm_state(entry, &state);
+	static const enum stack_goal goals[] = {
+		[HELPER_SUSPEND_RESUME] = STACK_GOAL_SUSPEND_RESUME,
+		[HELPER_RELOAD] = STACK_GOAL_RELOAD,
+		[HELPER_SUSPEND] = STACK_GOAL_SUSPEND,
+		[HELPER_RESUME] = STACK_GOAL_RESUME,
+	};
+	enum stack_goal goal = goals[request->action];
+	int error = lock_table(state);
 
-	if (error || state.suspended)
-		return error;
-	error = check_may_suspend(entry, &state);
-	return error ? error : suspend(entry);
-}
-
-/* With a table loaded, somebody else is about to resume it. */
-static int release(const struct device_entry *entry)
-{
-	struct device_state state;
-	int error = device_dm_state(entry, &state);
-
-	if (error || !state.suspended)
-		return error;
-	return state.has_inactive_table ? -EBUSY : resume(entry);
-}
-
-/* Since that was decided, the device may have got another table. */
-static int set_suspended(const struct device_entry *entry, const struct helper_request *request)
-{
-	int error = device_dm_check_devices(entry, request->device.devices_id);
-
+	/* Since that was decided, the device may have got another table. */
+	if (!error && (goal == STACK_GOAL_SUSPEND || goal == STACK_GOAL_RESUME))
+		error = device_dm_check_devices(entry, request->device.devices_id);
+	if (!error && goal == STACK_GOAL_SUSPEND)
+		error = check_may_suspend(entry);
 	if (error)
 		return error;
-	return request->action == HELPER_SUSPEND ? hold(entry) : release(entry);
-}
-
-static int reload(const struct device_entry *entry)
-{
-	int error = device_dm_load_again(entry);
-
-	if (!error)
-		error = cycle(entry);
-	if (error)
-		(void)device_dm_clear(entry);
-	return error;
+	device_actions_protect();
+	return executor_renew(state->name, goal, NULL);
 }
 
 static int wake(const struct device_entry *entry)
@@ -200,8 +137,7 @@ static int find_live(const char *uuid)
 int device_actions_run(const struct helper_request *request)
 {
 	struct device_entry entry = last_known(request);
-	bool wakes = request->action == HELPER_WAKE;
-	bool holds = request->action == HELPER_SUSPEND || request->action == HELPER_RESUME;
+	struct device_state state;
 	int error;
 
 	if (request->action == HELPER_LIVE)
@@ -209,17 +145,13 @@ int device_actions_run(const struct helper_request *request)
 	error = locate(&entry);
 	if (!error && request->action == HELPER_ERRORS)
 		return device_dm_errors(&entry);
-	if (!error && !wakes)
-		error = lock_table(&entry);
-	if (!error && holds)
-		return set_suspended(&entry, request);
 	if (!error)
-		error = check_idle(&entry);
+		error = device_dm_state(&entry, &state);
 	if (error)
 		return error;
-	if (wakes)
-		return wake(&entry);
-	return request->action == HELPER_RELOAD ? reload(&entry) : cycle(&entry);
+	if (request->action != HELPER_WAKE)
+		return renew(&entry, &state, request);
+	return state.suspended || state.has_inactive_table ? -EBUSY : wake(&entry);
 }
 
 int device_actions_list(const struct helper_request *request)

@@ -17,6 +17,7 @@
 #include "daemons/shared/disks/queue_limits.h"
 #include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/split_mirror.h"
+#include "daemons/shared/stack/executor.h"
 
 static void report_change(const char *name, const char *number, bool is_by_sysfs)
 {
@@ -27,9 +28,10 @@ static void report_change(const char *name, const char *number, bool is_by_sysfs
 	helper_answer(&reloaded, sizeof(reloaded));
 }
 
-static int use_loaded(const char *name, bool is_mirror, bool is_internal)
+/* `table`: as for executor_renew(). */
+static int reload(const char *name, const struct dm_table *table)
 {
-	int error = reload_use_loaded(name, is_mirror, is_internal);
+	int error = executor_renew(name, STACK_GOAL_RELOAD, table);
 	struct dm_state state;
 
 	if (!error && dm_table_state(name, &state) == 0)
@@ -37,9 +39,7 @@ static int use_loaded(const char *name, bool is_mirror, bool is_internal)
 	return error;
 }
 
-enum role { ROLE_DISK, ROLE_READ, ROLE_TOP };
-
-static int reload_if_outdated(const char *name, enum role role)
+static int reload_if_outdated(const char *name, bool is_read_device)
 {
 	struct dm_table table;
 	struct dm_state state;
@@ -47,16 +47,12 @@ static int reload_if_outdated(const char *name, enum role role)
 
 	if (error || !state.exists || !queue_limits_judge(state.number).is_outdated)
 		return error;
-	error = reload_is_idle(&state) ? dm_table_read(name, false, &table) : -EBUSY;
-	if (error)
-		return error;
-	table.has_tail = role == ROLE_READ;
-	error = dm_table_load(name, &table);
-	return error ? error
-		     : use_loaded(name, strcmp(table.type, "mirror") == 0, role != ROLE_TOP);
+	error = state.has_live ? dm_table_read(name, false, &table) : -EBUSY;
+	table.has_tail = is_read_device;
+	return error ? error : reload(name, &table);
 }
 
-static int reload_mirror_if_outdated(const struct device_entry *entry, bool is_split)
+static int reload_mirror_if_outdated(const struct device_entry *entry)
 {
 	char numbers[MIRROR_LEGS_MAX][DISK_NUMBER_SIZE];
 	char number[DISK_NUMBER_SIZE];
@@ -72,17 +68,14 @@ static int reload_mirror_if_outdated(const struct device_entry *entry, bool is_s
 	if (!queue_limits_lag_behind(number, numbers, legs.count))
 		return 0;
 	/* The kernel would forget an error that clogd has yet to act on. */
-	if (device_dm_errors(entry))
-		return -EBUSY;
-	error = device_dm_load_again(entry);
-	return error ? error : use_loaded(entry->name, true, is_split);
+	return device_dm_errors(entry) ? -EBUSY : reload(entry->name, NULL);
 }
 
 /* Flushes reach the legs as soon as the write device takes them, so that comes first. */
 static int update_devices(const void *context, const struct device_entry *entry,
 			  const struct legs_names *names, bool is_split)
 {
-	int error = reload_mirror_if_outdated(entry, is_split);
+	int error = reload_mirror_if_outdated(entry);
 
 	(void)context;
 	if (error || !is_split)
@@ -90,8 +83,8 @@ static int update_devices(const void *context, const struct device_entry *entry,
 	/* A new table would make the kernel try a leg again that it has stopped reading for a good reason. */
 	if (split_mirror_reads(names, NULL).had_errors)
 		return -EBUSY;
-	error = reload_if_outdated(names->read, ROLE_READ);
-	return error ? error : reload_if_outdated(names->user, ROLE_TOP);
+	error = reload_if_outdated(names->read, true);
+	return error ? error : reload_if_outdated(names->user, false);
 }
 
 /* On the device that users open. This needs no lock, so it also protects a mirror that cannot be reloaded now. */
@@ -154,7 +147,7 @@ int limits_update(const struct helper_request *request)
 		(void)add_name(&names, *devices);
 		if (!maps_labelled_disk(*devices))
 			continue;
-		error = reload_if_outdated(names.list[names.count - 1], ROLE_DISK);
+		error = reload_if_outdated(names.list[names.count - 1], false);
 		result = result ? result : error;
 		block_tree_holders(*devices, &names, add_name);
 	}

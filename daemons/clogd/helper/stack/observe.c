@@ -7,13 +7,7 @@
 #include "daemons/clogd/helper/mirror/legs_mirror.h"
 #include "daemons/shared/dm/split_mirror.h"
 #include "daemons/shared/files/change_note.h"
-
-const char *observe_name(const struct legs_names *names, enum stack_role role)
-{
-	if (role == STACK_TOP)
-		return names->user;
-	return role == STACK_READ ? names->read : names->write;
-}
+#include "daemons/shared/stack/executor.h"
 
 static struct stack_table describe(const char *uuid, const struct dm_table *table)
 {
@@ -35,7 +29,7 @@ static struct stack_table describe(const char *uuid, const struct dm_table *tabl
 static int observe_table(const struct legs_request *request, const struct legs_mirror *mirror,
 			 enum stack_role role, bool loaded, struct stack_table *described)
 {
-	const char *name = observe_name(&mirror->names, role);
+	const char *name = executor_name(&mirror->names, role);
 	struct dm_table table;
 	int error;
 
@@ -62,7 +56,7 @@ static int observe_device(const struct legs_request *request, const struct legs_
 			  enum stack_role role, struct stack_device *device)
 {
 	struct dm_state state;
-	int error = dm_table_state(observe_name(&mirror->names, role), &state);
+	int error = dm_table_state(executor_name(&mirror->names, role), &state);
 
 	if (error)
 		return error;

@@ -12,7 +12,6 @@
 struct legs_mirror;
 struct legs_request;
 
-const char *observe_name(const struct legs_names *names, enum stack_role role);
 /* `mirror` is what find_mirror() has just found. 0 or a negative errno. */
 int observe_stack(const struct legs_request *request, const struct legs_mirror *mirror,
 		  struct stack_observed *observed);

@@ -8,32 +8,14 @@
 #include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/files/change_note.h"
-
-/* A suspend waits for the I/O in flight, and all new I/O waits meanwhile. So does the removal of a leg that has just failed. */
-#define DRAIN_S 5
-
-bool reload_is_idle(const struct dm_state *state)
-{
-	return state->has_live && !state->suspended && !state->has_loaded;
-}
+#include "daemons/shared/stack/executor.h"
 
 static int check_idle(const char *name)
 {
 	struct dm_state state;
 	int error = dm_table_state(name, &state);
 
-	return error || reload_is_idle(&state) ? error : -EBUSY;
-}
-
-/* The suspend of a mirror target must never be interrupted. */
-int reload_use_loaded(const char *name, bool is_mirror, bool is_internal)
-{
-	int error = is_mirror ? dm_table_suspend(name) : dm_table_suspend_above(name, DRAIN_S);
-
-	if (!error)
-		return dm_table_resume(name, is_internal);
-	(void)dm_table_clear(name);
-	return error;
+	return error || (state.has_live && !state.suspended && !state.has_loaded) ? error : -EBUSY;
 }
 
 static int check_mirror_idle(const struct device_entry *entry, const struct legs_names *names,
@@ -76,7 +58,7 @@ static int change_kernel_log(const void *type, const struct device_entry *entry,
 	struct dm_table table;
 	int error = dm_table_read(entry->name, false, &table);
 
-	(void)names;
+	(void)names, (void)is_split;
 	if (!error)
 		error = mirror_line_parse(table.parameters, &line);
 	if (error || strcmp(line.type, type) == 0)
@@ -87,9 +69,7 @@ static int change_kernel_log(const void *type, const struct device_entry *entry,
 	line.type = type;
 	error = mirror_line_render(&line, line.devices_id, false, line.legs, line.leg_count,
 				   table.parameters);
-	if (!error)
-		error = dm_table_load(entry->name, &table);
-	return error ? error : reload_use_loaded(entry->name, true, is_split);
+	return error ? error : executor_renew(entry->name, STACK_GOAL_RELOAD, &table);
 }
 
 int reload_with_kernel_log(const struct device_entry *entry, const char *type)

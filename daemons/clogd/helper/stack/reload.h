@@ -3,13 +3,7 @@
 #ifndef CLOGD_DAEMONS_RELOAD_H
 #define CLOGD_DAEMONS_RELOAD_H
 
-#include "daemons/shared/dm/dm_table.h"
 #include "daemons/shared/dm/legs_plan.h"
-
-/* Nobody has suspended it, or loaded a table for it. */
-bool reload_is_idle(const struct dm_state *state);
-/* Puts the loaded table into use, or drops it. `is_internal`: as for dm_table_resume(). */
-int reload_use_loaded(const char *name, bool is_mirror, bool is_internal);
 
 /* `entry` has the mirror target. */
 typedef int reload_function(const void *context, const struct device_entry *entry,

@@ -11,9 +11,9 @@
 #include "daemons/shared/client/json_read.h"
 #include "daemons/shared/clock.h"
 #include "daemons/shared/labels/device_find.h"
+#include "daemons/shared/paths.h"
 #include "daemons/shared/start/labelled_list.h"
 #include "daemons/shared/start/labelled_node.h"
-#include "daemons/shared/start/table_line.h"
 #include "daemons/shared/tasks/tune_task.h"
 
 /* Other helpers hold a device for a moment now and then. */
@@ -50,7 +50,7 @@ static bool set_module(const struct device_entry *entry, bool is_used, struct vo
 		return vote_refuse(vote, "the mirror is suspended there, or its legs are being "
 					 "changed: try again");
 	/* The kernel has tried to load it. */
-	if (error && is_used && access(TABLE_MODULE_PATH, F_OK) != 0)
+	if (error && is_used && access(KERNEL_MODULE_PATH, F_OK) != 0)
 		return vote_refuse(vote, "it cannot load the module dm-log-clogd: install the "
 					 "package clogd-dkms there, and the kernel's headers");
 	return !error || vote_refuse(vote, "it cannot reload the mirror: %s", strerror(-error));

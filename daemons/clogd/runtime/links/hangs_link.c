@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/clogd/control/status_json.h"
+#include "daemons/clogd/devices/helper_waits.h"
 #include "daemons/clogd/process/log.h"
 #include "daemons/clogd/runtime/loop/runtime_state.h"
 
@@ -42,6 +43,7 @@ static void tick(void *data)
 	turn_take();
 	if (runtime->engine && !runtime->stopping)
 		hang_watch_tick(runtime->hang_watch);
+	helper_waits_log();
 	turn_give();
 	if (qb_loop_timer_add(runtime->loop, QB_LOOP_LOW, HANG_WATCH_TICK_MS * 1000ULL * 1000,
 			      runtime, tick, &ignored))

@@ -45,6 +45,11 @@ static void port_use(void *context, const char *uuid, uint32_t configured_id,
 			no_orders);
 }
 
+static const char *port_describe(void *context, const char *uuid)
+{
+	return leg_tasks_describe_change(&((struct runtime *)context)->legs, uuid);
+}
+
 static void port_prefer(void *context, const char *uuid, int place)
 {
 	own_records_prefer(&((struct runtime *)context)->records, uuid, place);
@@ -96,6 +101,7 @@ void legs_link_ports(struct engine_ports *ports)
 	ports->look_at_legs = port_look;
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
+	ports->describe_change = port_describe;
 	ports->prefer_leg = port_prefer;
 	ports->identify_disks = port_identify;
 	ports->advance_labels = port_advance;
@@ -149,7 +155,8 @@ static void seen(void *context, const char *uuid, int result, const struct legs_
 		repairs_follow(runtime, uuid, sight);
 	if (result == 0 && sight->table_id && sight->silent)
 		hang_watch_suspect(runtime->hang_watch);
-	engine_legs_seen(runtime->engine, runtime_now_ms(runtime), uuid, result, sight);
+	engine_legs_seen(runtime->engine, runtime_now_ms(runtime), uuid,
+			 result == HELPER_ABANDONED ? DEVICE_GONE : result, sight);
 	labels_helper_ended(runtime, uuid);
 }
 

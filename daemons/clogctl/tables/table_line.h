@@ -9,12 +9,10 @@
 
 #include "common/logargs.h"
 
-#define TABLE_LEGS_MAX  9   /* dm-raid1.c: the copies that kcopyd writes at once, and the source */
-#define TABLE_UUID_MAX  128 /* characters */
-#define TABLE_LINE_SIZE 4096
-#define TABLE_BELOW_MAX 32
-/* The module dm-log-clogd is loaded. */
-#define TABLE_MODULE_PATH "/sys/module/dm_log_clogd"
+#define TABLE_LEGS_MAX    9 /* dm-raid1.c: the copies that kcopyd writes at once, and the source */
+#define TABLE_UUID_MAX    128 /* characters */
+#define TABLE_LINE_SIZE   4096
+#define TABLE_BELOW_MAX   32
 #define TABLE_REGION_SIZE 1024 /* sectors, where none is given */
 
 struct table_device {
@@ -42,8 +40,6 @@ struct table_request {
 	enum log_sync sync;
 	bool block_on_error;
 	bool integrated_flush;
-	bool labelled;
-	bool has_reserve;
 	uint32_t devices_id; /* 0: none */
 	uint8_t first_leg; /* legs[0] is that one of legs and spares in their usual order, from 0 */
 	bool keeps_marks;  /* the kernel's log is that of the module dm-log-clogd */

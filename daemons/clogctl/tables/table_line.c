@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemons/shared/start/table_line.h"
+#include "daemons/clogctl/tables/table_line.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -237,10 +237,6 @@ static void write_log_words(const struct table_request *request, bool plain, cha
 	}
 	text_append(words, size, " %" PRIu64 "%s%s", request->region_size_sectors,
 		    sync_words[request->sync], request->block_on_error ? " block_on_error" : "");
-	if (request->labelled)
-		text_append(words, size, " " LOGARGS_LABELLED);
-	if (request->has_reserve)
-		text_append(words, size, " " LOGARGS_RESERVE);
 	if (request->devices_id)
 		text_append(words, size, " devices:%" PRIu32, request->devices_id);
 	if (request->first_leg)

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cluster/state/stack/stack_goals_internal.h"
+
+#include <errno.h>
+#include <stddef.h>
+
+/* udev and clogd's probes open the top device for a moment. */
+#define TOP_OPEN_S 5
+/* Only clogd's helpers open the lower devices. A helper may wait for I/O, and the kernel takes 15 s to repeat a lost request. */
+#define LOWER_OPEN_S 30
+/* A device that stays suspended hangs its users, and one with a loaded table makes all later changes wait. */
+#define CLEAN_UP_S 10
+/* A suspend waits for the I/O in flight, and all new I/O waits meanwhile. So does the removal of a leg that has just failed. */
+#define RELOAD_DRAIN_S 5
+
+static const struct stack_step done = {.action = STACK_DONE};
+static const struct stack_step busy = {.action = STACK_WAIT, .reason = STACK_BUSY};
+
+struct stack_wanted stack_wanted_at_start(uint64_t length_sectors,
+					  const struct stack_observed *observed)
+{
+	return (struct stack_wanted){
+		.goal = STACK_GOAL_START,
+		.tables =
+			{
+				[STACK_TOP] = {STACK_DELAY,
+					       length_sectors - observed->reserved_sectors},
+				[STACK_READ] = {STACK_READS, length_sectors,
+						observed->readable_legs},
+				[STACK_WRITE] = {STACK_MIRROR, length_sectors},
+			},
+	};
+}
+
+/* The top device is created first, so that what a killed command leaves behind can be found by the mirror's name. */
+static struct stack_step start(const struct stack_wanted *wanted,
+			       const struct stack_observed *observed, enum stack_barrier barrier)
+{
+	static const enum stack_role load_order[] = {STACK_READ, STACK_WRITE, STACK_TOP};
+	const struct stack_device *devices = observed->devices;
+
+	for (enum stack_role role = STACK_TOP; role < STACK_ROLES; role++)
+		if (!devices[role].exists)
+			return (struct stack_step){.action = STACK_CREATE, .role = role};
+	for (size_t i = 0; i < STACK_ROLES; i++) {
+		enum stack_role role = load_order[i];
+
+		if (!devices[role].live.target && !devices[role].was_loaded)
+			return (struct stack_step){.action = STACK_LOAD,
+						   .role = role,
+						   .target = wanted->tables[role].target};
+	}
+	for (enum stack_role role = STACK_WRITE; role > STACK_TOP; role--)
+		if (devices[role].was_loaded)
+			return (struct stack_step){.action = STACK_RESUME, .role = role};
+	if (barrier == STACK_BARRIER_CLOSED)
+		return (struct stack_step){.action = STACK_WAIT, .reason = STACK_AT_BARRIER};
+	if (wanted->holds_reads && !devices[STACK_READ].suspended)
+		return (struct stack_step){.action = STACK_SUSPEND, .role = STACK_READ};
+	return devices[STACK_TOP].was_loaded
+		       ? (struct stack_step){.action = STACK_RESUME, .role = STACK_TOP}
+		       : done;
+}
+
+static struct stack_step stop(const struct stack_observed *observed)
+{
+	static const enum stack_role order[] = {STACK_TOP, STACK_WRITE, STACK_READ};
+
+	for (size_t i = 0; i < STACK_ROLES; i++)
+		if (observed->devices[order[i]].exists)
+			return (struct stack_step){
+				.action = STACK_REMOVE,
+				.role = order[i],
+				.patience_s = order[i] == STACK_TOP ? TOP_OPEN_S : LOWER_OPEN_S};
+	return done;
+}
+
+static struct stack_step insist(enum stack_action action, enum stack_role role)
+{
+	return (struct stack_step){.action = action, .role = role, .patience_s = CLEAN_UP_S};
+}
+
+/* After an interrupted suspend, a mirror target cannot be suspended again. So it gets no time limit. */
+static struct stack_step suspend(enum stack_role role, const struct stack_device *device)
+{
+	return (struct stack_step){
+		.action = STACK_SUSPEND,
+		.role = role,
+		.timeout_s = device->live.target == STACK_MIRROR ? 0 : RELOAD_DRAIN_S};
+}
+
+/*
+ * The kernel does not count suspends. Our resume would end one that LVM has made to change the devices underneath, or put its loaded
+ * table into use too early.
+ */
+static struct stack_step renew(const struct stack_wanted *wanted,
+			       const struct stack_observed *observed)
+{
+	const struct stack_device *device = &observed->devices[wanted->role];
+
+	if (observed->failure)
+		return device->was_loaded
+			       ? insist(STACK_CLEAR, wanted->role)
+			       : (struct stack_step){.action = STACK_WAIT, .reason = STACK_FAILED};
+	if (observed->has_begun && device->suspended)
+		return insist(STACK_RESUME, wanted->role);
+	if (device->was_loaded)
+		return suspend(wanted->role, device);
+	if (observed->has_begun)
+		return done;
+	if (device->suspended || device->loaded.target || !device->live.target)
+		return busy;
+	if (wanted->goal == STACK_GOAL_RELOAD)
+		return (struct stack_step){
+			.action = STACK_LOAD, .role = wanted->role, .target = device->live.target};
+	return suspend(wanted->role, device);
+}
+
+/* It does not matter who has suspended the device. But with a table loaded, somebody else is about to change it. */
+static struct stack_step set_suspended(const struct stack_wanted *wanted,
+				       const struct stack_observed *observed)
+{
+	const struct stack_device *device = &observed->devices[wanted->role];
+
+	if (device->suspended == (wanted->goal == STACK_GOAL_SUSPEND))
+		return done;
+	if (device->loaded.target)
+		return busy;
+	return device->suspended ? insist(STACK_RESUME, wanted->role)
+				 : suspend(wanted->role, device);
+}
+
+struct stack_step stack_goals_next(const struct stack_wanted *wanted,
+				   const struct stack_observed *observed,
+				   enum stack_barrier barrier)
+{
+	if (wanted->goal == STACK_GOAL_START)
+		return start(wanted, observed, barrier);
+	if (wanted->goal == STACK_GOAL_STOP)
+		return stop(observed);
+	if (wanted->goal == STACK_GOAL_SUSPEND || wanted->goal == STACK_GOAL_RESUME)
+		return set_suspended(wanted, observed);
+	return renew(wanted, observed);
+}
+
+int stack_goals_note_failure(struct stack_observed *observed, const struct stack_wanted *wanted,
+			     struct stack_step step, int error)
+{
+	struct stack_device *device = &observed->devices[step.role];
+
+	if (step.action == STACK_REMOVE && error == -ENXIO)
+		*device = (struct stack_device){0};
+	else if (wanted->goal == STACK_GOAL_RELOAD && step.action == STACK_SUSPEND)
+		observed->failure = error;
+	else
+		return error;
+	return 0;
+}
