@@ -13,12 +13,13 @@ PATTERN_BASE = 0xc0de0000
 _building = threading.Lock()
 
 
-def node_program(rundir: RunDir, name: str) -> str:
-    """One of node/*.c. It is built once a run, and static, so that it starts fast."""
+def node_program(rundir: RunDir, name: str, is_library: bool = False) -> str:
+    """One of node/*.c. It is built once a run; a program is static, so that it starts fast."""
     program = rundir.file(name)
     with _building:
         if not os.path.exists(program):
-            subprocess.run(["cc", "-O2", "-static", "-o", program, os.path.join(NODE_FILES, f"{name}.c")], check=True)
+            linking = ["-shared", "-fPIC", "-fno-builtin"] if is_library else ["-static"]
+            subprocess.run(["cc", "-O2", *linking, "-o", program, os.path.join(NODE_FILES, f"{name}.c")], check=True)
     return program
 
 
