@@ -5,7 +5,7 @@
 
 #include "daemons/shared/start/labelled_up.h"
 
-/* As labelled_up(), in several processes. So the reports may come in any order, and `list` may be outdated afterwards. */
+/* As labelled_up(), in several processes. So the reports may come in any order. */
 int labelled_many_up(const struct labelled_up *up, struct labelled_list *list,
 		     const char *const *words, size_t count);
 

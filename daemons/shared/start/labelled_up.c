@@ -676,6 +676,17 @@ static void try_once(const struct labelled_up *up, const struct labelled_list *l
 	free(attempt.reading);
 }
 
+int labelled_up_once(const struct labelled_up *up, const struct labelled_list *list,
+		     const char *word)
+{
+	struct start start = {.word = word};
+
+	try_once(up, list, 0, &start);
+	if (start.outcome == UP_AGAIN)
+		return -EAGAIN;
+	return start.outcome == UP_FAILED ? CTL_ATTENTION : CTL_FINE;
+}
+
 int labelled_up(const struct labelled_up *up, struct labelled_list *list, const char *const *words,
 		size_t count)
 {

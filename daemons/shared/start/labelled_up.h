@@ -24,5 +24,8 @@ struct labelled_up {
  */
 int labelled_up(const struct labelled_up *up, struct labelled_list *list, const char *const *words,
 		size_t count);
+/* One attempt for one mirror. Returns the exit status, or -EAGAIN where labelled_up() would wait. */
+int labelled_up_once(const struct labelled_up *up, const struct labelled_list *list,
+		     const char *word);
 
 #endif
