@@ -16,6 +16,11 @@
 #define IDLE_MS       3000
 #define WRITTEN_MS    400
 #define PER_MIRROR_MS 8
+/*
+ * Frequent checks of written mirrors only shorten the time for which a stranger's volume may be overwritten, because marks end only
+ * after a check anyway. So they get a fifth of that rate, and leave the processor to the changes of legs when an array fails.
+ */
+#define PER_WRITTEN_MIRROR_MS 40
 /* Periodic checks wait while so many reads are under way, because each takes a thread for a moment. */
 #define READS_AT_ONCE 8
 
@@ -388,6 +393,8 @@ static bool is_due(const struct engine *engine, const struct mirror *mirror)
 		return false;
 	if (has_passed(engine, begun_ms, IDLE_MS))
 		return true;
+	if (!has_passed(engine, begun_ms, engine->mirrors.count * PER_WRITTEN_MIRROR_MS))
+		return false;
 	own = node_own_part(engine, mirror->uuid);
 	return own && !(regionset_is_empty(own->marked) && regionset_is_empty(own->working));
 }

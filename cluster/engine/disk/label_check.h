@@ -6,7 +6,7 @@
  * A check takes two small reads: the header of the label, and the last record that is known to have reached the disk. Each node
  * checks for itself, because arrays map volumes for each host. A check runs
  *
- *  - every few seconds, and twice a second while this node has marks or copies regions;
+ *  - every few seconds, and up to twice a second while this node has marks or copies regions;
  *  - beside a write to a region that was not marked, which does not wait for it;
  *  - before a resync, and ten times a second beside it (recovery/recovery_source.c);
  *  - when the kernel reports an event of the disk;
