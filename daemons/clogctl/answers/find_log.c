@@ -155,7 +155,7 @@ static const struct log_status *find(const struct status *status, const char *wo
 			    missing->reason);
 		return find_by_uuid(status, missing->uuid);
 	}
-	label_file_list(&labelled, match_record);
+	(void)label_file_list(&labelled, match_record);
 	if (!labelled.is_known)
 		return find_by_tail(status, word, reason, reason_size);
 	text_append(reason, reason_size, "that mirror is not up on this node");

@@ -17,8 +17,8 @@ struct helper_wait {
 	bool is_logged;
 };
 
-/* In that thread, once a second, and at the end. */
-void helper_waits_note(void *wait, const char *activity);
+/* In that thread, once a second, and at the end. `context` is the struct helper_wait. */
+void helper_waits_note(void *context, const char *activity);
 void helper_waits_end(struct helper_wait *wait);
 
 /* In the loop's thread. False: no half of a change of that mirror's legs has taken long. */

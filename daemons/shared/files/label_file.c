@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemons/shared/files/label_file.h"
 
+#include <errno.h>
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
@@ -36,24 +37,36 @@ void label_file_remove(const char *uuid)
 	mirror_file_remove(uuid, LABEL_ENDING);
 }
 
-void label_file_list(void *context, void (*take)(void *context, const struct label_record *record))
+/* A file or directory that is gone is no error. */
+static int is_glob_failing(const char *path, int error)
+{
+	(void)path;
+	return error != ENOENT;
+}
+
+bool label_file_list(void *context, void (*take)(void *context, const struct label_record *record))
 {
 	glob_t found = {0};
+	int result = glob(PROCESS_RUN_DIR "/legs/*" LABEL_ENDING, 0, is_glob_failing, &found);
+	bool is_whole = result == 0 || result == GLOB_NOMATCH;
 
-	(void)glob(PROCESS_RUN_DIR "/legs/*" LABEL_ENDING, 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		FILE *file = fopen(found.gl_pathv[i], "re");
 		uint8_t block[LABEL_BLOCK_BYTES];
 		struct label_record record;
 
-		if (!file)
+		if (!file) {
+			is_whole &= errno == ENOENT;
 			continue;
+		}
 		if (fread(block, sizeof(block), 1, file) == 1 &&
 		    label_record_decode(block, &record) == LABEL_VALID)
 			take(context, &record);
+		is_whole &= !ferror(file);
 		(void)fclose(file);
 	}
 	globfree(&found);
+	return is_whole;
 }
 
 struct unlabelled_search {
@@ -82,7 +95,7 @@ struct label_file_mirror label_file_find_unlabelled(const char *hardware_id, con
 	struct unlabelled_search search = {.hardware_id = hardware_id, .other_id = other_id};
 
 	if (!label_is_id(hardware_id))
-		label_file_list(&search, search_unlabelled);
+		(void)label_file_list(&search, search_unlabelled);
 	return search.found;
 }
 

@@ -17,7 +17,8 @@
 int label_file_store(const struct label_record *record);
 bool label_file_load(const char *uuid, struct label_record *record);
 void label_file_remove(const char *uuid);
-void label_file_list(void *context, void (*take)(void *context, const struct label_record *record));
+/* False: a file could not be read, so a record may have been left out. */
+bool label_file_list(void *context, void (*take)(void *context, const struct label_record *record));
 
 struct label_file_mirror {
 	char name[LABEL_NAME_SIZE]; /* "": there is none */

@@ -8,11 +8,16 @@
 
 #include "daemons/shared/activity.h"
 #include "daemons/shared/client/client.h"
+#include "daemons/shared/clock.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/labels/label_member.h"
+#include "daemons/shared/paths.h"
 #include "daemons/shared/start/labelled_device.h"
 #include "daemons/shared/start/labelled_expected.h"
 #include "daemons/shared/start/labelled_node.h"
+
+#define RECALL_TRIES    10
+#define RECALL_PAUSE_MS 100
 
 /* After this node's last write, so that a snapshot of a disk from before that has an older generation. */
 static void advance_labels(struct reporter reporter, const struct labelled_mirror *mirror)
@@ -144,13 +149,24 @@ static int stop_matching(struct reporter reporter, const struct labelled_list *l
 	return status;
 }
 
+/* A mirror that is left out of the list would stay up unnoticed. */
+static void recall_patiently(struct labelled_list *list)
+{
+	activity_begin("read " PROCESS_RUN_DIR);
+	labelled_list_recall(list);
+	for (int i = 0; i < RECALL_TRIES && !list->is_whole; i++) {
+		labelled_list_free(list);
+		clock_pause_ms(RECALL_PAUSE_MS);
+		labelled_list_recall(list);
+	}
+}
+
 int labelled_down(struct reporter reporter, const char *const *words, size_t count, bool is_dry_run)
 {
 	struct labelled_list list;
 	int status = CTL_FINE;
 
-	activity_begin("find its devices");
-	labelled_list_recall(&list);
+	recall_patiently(&list);
 	if (!count)
 		status = stop_matching(reporter, &list, NULL, is_dry_run);
 	for (size_t i = 0; i < count; i++) {
@@ -158,6 +174,9 @@ int labelled_down(struct reporter reporter, const char *const *words, size_t cou
 
 		status = failed ? failed : status;
 	}
+	if (!list.is_whole)
+		status = reporter_fail(reporter, "cannot read all files in " PROCESS_RUN_DIR
+						 ", so a mirror may still be up");
 	activity_end();
 	labelled_list_free(&list);
 	return status;

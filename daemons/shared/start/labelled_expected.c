@@ -81,7 +81,7 @@ void labelled_expected_list(bool starts_at_boot, struct uuidmap *found)
 {
 	add_noted(found);
 	if (starts_at_boot)
-		label_file_list(found, add_remembered);
+		(void)label_file_list(found, add_remembered);
 	for (size_t i = found->count; i-- > 0;) {
 		const struct expected_mirror *mirror = uuidmap_at(found, i);
 		struct label_record record;

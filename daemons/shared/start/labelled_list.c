@@ -57,7 +57,7 @@ static void sort_mirrors(struct labelled_list *list)
 void labelled_list_recall(struct labelled_list *list)
 {
 	*list = (struct labelled_list){0};
-	label_file_list(list, add_remembered);
+	list->is_whole = label_file_list(list, add_remembered);
 	sort_mirrors(list);
 }
 

@@ -26,6 +26,7 @@ struct labelled_list {
 	struct label_scan scan;
 	struct labelled_mirror *mirrors; /* sorted by name */
 	size_t count;
+	bool is_whole; /* it has all that this node remembers */
 };
 
 void labelled_list_take(struct labelled_list *list);

@@ -71,7 +71,7 @@ static _Noreturn void be_starter(const struct starts *starts, int output)
 static void try_each_once(const struct starts *starts)
 {
 	size_t wanted = STARTERS_PER_PROCESSOR * (size_t)sysconf(_SC_NPROCESSORS_ONLN);
-	pid_t starters[STARTERS_MAX];
+	pid_t starters[STARTERS_MAX] = {0};
 	struct report report;
 	size_t started = 0;
 	int ends[2];
@@ -90,8 +90,8 @@ static void try_each_once(const struct starts *starts)
 	while (TEMP_FAILURE_RETRY(read(ends[0], &report, sizeof(report))) == sizeof(report))
 		starts->up->reporter.say(starts->up->reporter.context, report.kind, report.text);
 	close(ends[0]);
-	while (started)
-		(void)TEMP_FAILURE_RETRY(waitpid(starters[--started], NULL, 0));
+	for (size_t i = 0; i < started; i++)
+		(void)TEMP_FAILURE_RETRY(waitpid(starters[i], NULL, 0));
 }
 
 int labelled_many_up(const struct labelled_up *up, struct labelled_list *list,

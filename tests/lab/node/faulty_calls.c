@@ -73,6 +73,9 @@ static uint64_t hash_call(const char *object, const void *caller)
 
 	(void)dladdr(caller, &code);
 	hash = (uintptr_t)caller - (uintptr_t)code.dli_fbase;
+	/* A start and a stop share code, and each has to cope with its failure. */
+	if (strstr(program_invocation_name, "/clogctl"))
+		hash = hash * 31 + (unsigned char)strchr(program_invocation_name, '\0')[1];
 	if (strstr(object, "/qb-"))
 		return hash;
 	for (; *object; object++)
@@ -95,7 +98,7 @@ static bool is_chosen(uint64_t hash)
 
 static bool fails(const char *function, const char *object, const void *caller)
 {
-	char order = control ? control->order : '-';
+	char order = (char)(control ? control->order : '-');
 
 	if ((order != 'f' && order != 'h') || !is_in_scope(function) ||
 	    !is_chosen(hash_call(object, caller)) ||

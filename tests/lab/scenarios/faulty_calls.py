@@ -23,7 +23,7 @@ ERROR = "Cannot allocate memory"
 OUTPUT = "/run/output"
 PATIENCE_S = 40
 RING_BYTES = 128 << 10
-# Three for its tables, and three for its disks and its log. The kernel removes that for the tail of the read device a moment later.
+# Three for its tables, and three for its disks and its log. The device for the tail of the read device goes a moment later.
 DEVICES = 6
 # libdevmapper never repeats its first call, and may hide the error.
 FIRST_CONTACT = re.compile(f"cannot reach clogd: {ERROR}|cannot find its devices: ({ERROR}|Input/output error)")

@@ -49,10 +49,11 @@ bool label_file_load(const char *uuid, struct label_record *record)
 	return *own_record();
 }
 
-void label_file_list(void *context, void (*take)(void *context, const struct label_record *record))
+bool label_file_list(void *context, void (*take)(void *context, const struct label_record *record))
 {
 	if (*own_record())
 		take(context, *own_record());
+	return true;
 }
 
 /* Only the status, and the unit that starts mirrors at boot, read what these three functions note. */

@@ -37,7 +37,7 @@ static void recall_published(void *runtime, const struct label_record *record)
 
 void labels_recall_published(struct runtime *runtime)
 {
-	label_file_list(runtime, recall_published);
+	(void)label_file_list(runtime, recall_published);
 }
 
 static void learn(struct runtime *runtime, const struct label_record *record, bool is_proof)
