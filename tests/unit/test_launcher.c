@@ -146,6 +146,15 @@ static void a_request_inherits_nothing(void **state)
 	close(descriptor);
 }
 
+static void a_helper_that_has_lacked_memory_is_not_used_again(void **state)
+{
+	pid_t first = helper_pid();
+
+	(void)state;
+	assert_int_equal(ASK("fail", "12"), -ENOMEM);
+	assert_int_not_equal(helper_pid(), first);
+}
+
 static void a_helper_is_used_again_while_it_lives(void **state)
 {
 	pid_t first = helper_pid();
@@ -245,6 +254,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_request_inherits_nothing),
 		cmocka_unit_test(a_helper_gets_its_arguments),
 		cmocka_unit_test(a_helper_is_used_again_while_it_lives),
+		cmocka_unit_test(a_helper_that_has_lacked_memory_is_not_used_again),
 		cmocka_unit_test(an_idle_helper_ends),
 		cmocka_unit_test(a_killed_launcher_is_replaced_and_its_helpers_finish),
 		cmocka_unit_test(too_much_is_refused),

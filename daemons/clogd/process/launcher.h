@@ -5,7 +5,8 @@
  * itself once, as the launcher. That passes each request to an idle helper, or forks a new one: no request waits for another.
  *
  * A helper finishes its request even if the launcher or the daemon dies. It has a process group of its own, and begins each
- * request with no blocked signals and with the daemon's standard error. After a few idle seconds it ends.
+ * request with no blocked signals and with the daemon's standard error. It ends after a few idle seconds, or
+ * after a request that has failed with -ENOMEM.
  */
 #ifndef CLOGD_DAEMONS_LAUNCHER_H
 #define CLOGD_DAEMONS_LAUNCHER_H

@@ -80,6 +80,9 @@ static _Noreturn void be_helper(int socket, struct launcher_request *request,
 		bytes_reset(&answer);
 		result.result = run_request(request, run, &answer);
 		result.size = answer.size;
+		/* After its first call has failed, libdevmapper refuses all others in this process, as if it lacked memory. */
+		if (result.result == -ENOMEM)
+			left = 0;
 		/* Before the answer, so that the request which follows from it finds this helper. */
 		if (left)
 			(void)send(LAUNCHER_FILENO, "", 1, MSG_NOSIGNAL);

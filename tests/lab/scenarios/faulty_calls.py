@@ -36,7 +36,7 @@ class Faults:
         self.lab, self.node, self.one_in = lab, lab[2], one_in
         self.preload = f"LD_PRELOAD={node_program(lab.rundir, 'faulty_calls', is_library=True)}"
         self.calls: list[str] = []
-        self.node.run(f"truncate -s 20K {CONTROL}")
+        self.node.run(f"rm -f {CONTROL}; truncate -s 20K {CONTROL}")
         fill_legs(lab)
         start_daemon(lab[1])
         self.node.start_clogd("--replace-legs on", env=f"STATE_DIRECTORY={passing_state(self.node)} {self.preload}")
