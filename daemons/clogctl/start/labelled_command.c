@@ -8,6 +8,7 @@
 #include "daemons/clogctl/cli/propose.h"
 #include "daemons/clogctl/cli/waiting.h"
 #include "daemons/clogctl/disks/disk_token.h"
+#include "daemons/shared/activity.h"
 #include "daemons/shared/client/start_ask.h"
 #include "daemons/shared/dm/device_dm.h"
 #include "daemons/shared/files/disk_set_file.h"
@@ -18,8 +19,10 @@
 int labelled_need_root(const struct command *command)
 {
 	if (geteuid() == 0) {
-		device_dm_init();
 		waiting_begin();
+		activity_begin("find out whether udev runs");
+		device_dm_init();
+		activity_end();
 		return 0;
 	}
 	(void)command_fail_to(command, "only root can do that");

@@ -131,6 +131,7 @@ void labelled_list_judge(struct labelled_list *list, const struct label_cluster 
 {
 	uint64_t until_ms = clock_now_ms() + START_PATIENCE_MS;
 
+	activity_begin("find out whose mirrors these are");
 	for (size_t i = 0; i < list->count; i++) {
 		struct labelled_mirror *mirror = &list->mirrors[i];
 
@@ -141,6 +142,7 @@ void labelled_list_judge(struct labelled_list *list, const struct label_cluster 
 			clock_pause_ms(AGAIN_MS);
 		judge(list, cluster, mirror);
 	}
+	activity_end();
 }
 
 void labelled_describe_owner(const struct labelled_mirror *mirror, char *text, size_t size)
