@@ -19,17 +19,16 @@ static const struct stack_step busy = {.action = STACK_WAIT, .reason = STACK_BUS
 struct stack_wanted stack_wanted_at_start(uint64_t length_sectors,
 					  const struct stack_observed *observed)
 {
-	return (struct stack_wanted){
+	struct stack_wanted wanted = {
 		.goal = STACK_GOAL_START,
-		.tables =
-			{
-				[STACK_TOP] = {STACK_DELAY,
-					       length_sectors - observed->reserved_sectors},
-				[STACK_READ] = {STACK_READS, length_sectors,
-						observed->readable_legs},
-				[STACK_WRITE] = {STACK_MIRROR, length_sectors},
-			},
+		.tables[STACK_TOP] = {.target = STACK_DELAY, .length_sectors = length_sectors},
+		.tables[STACK_READ] = {.target = STACK_READS, .length_sectors = length_sectors},
+		.tables[STACK_WRITE] = {.target = STACK_MIRROR, .length_sectors = length_sectors},
 	};
+
+	wanted.tables[STACK_TOP].length_sectors -= observed->reserved_sectors;
+	wanted.tables[STACK_READ].legs = observed->readable_legs;
+	return wanted;
 }
 
 /* The top device is created first, so that what a killed command leaves behind can be found by the mirror's name. */
