@@ -25,9 +25,9 @@ int device_dm_scan_log(const char *uuid, struct device_list *list)
 	if (!names[0])
 		return device_dm_scan(list);
 	error = device_dm_scan_named(names, list);
-	if (error || device_list_find(list, uuid) || !label_member_count(names[0]))
+	if (error || device_list_find(list, uuid) || label_member_count(names[0]) == 0)
 		return error;
-	/* Its disks have their devices, so it may have been renamed. */
+	/* The mirror may have been renamed, unless its disks are known to have no devices. */
 	device_list_free(list);
 	return device_dm_scan(list);
 }

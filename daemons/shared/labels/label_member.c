@@ -275,11 +275,9 @@ int label_member_detach_all(const char *name)
 	return count < 0 ? count : 0;
 }
 
-size_t label_member_count(const char *name)
+int label_member_count(const char *name)
 {
-	int count = visit_members(name, NULL);
-
-	return count > 0 ? (size_t)count : 0;
+	return visit_members(name, NULL);
 }
 
 /* --- disks that come and go --- */

@@ -28,7 +28,8 @@ int label_member_attach(const char *uuid, const char *id, const char *disk,
 int label_member_detach(const char *id);
 /* Those of all disks of a mirror. */
 int label_member_detach_all(const char *name);
-size_t label_member_count(const char *name);
+/* How many of them exist, or a negative errno. */
+int label_member_count(const char *name);
 /* Finds the devices for a list of labelled disks, by their UUIDs. A disk is absent if it has no device with a table. */
 int label_member_find_devices(const struct disk_list *list, struct disk_devices *devices);
 /* The disk below the device. -ENXIO: there is none. */

@@ -97,11 +97,15 @@ static int find_device(const struct labelled_mirror *mirror)
 	struct dm_table table;
 	struct dm_state state;
 	int error = dm_table_state(name.text, &state);
+	int members;
 
 	if (error || !state.exists)
 		return error ? error : -ENXIO;
 	/* A command was killed while it created the device. */
-	if (!state.has_live && label_member_count(mirror->name))
+	members = state.has_live ? 0 : label_member_count(mirror->name);
+	if (members < 0)
+		return members;
+	if (members)
 		return labelled_device_remove(mirror->name) ? -EEXIST : -ENXIO;
 	error = labelled_device_read(name.text, &table, &line);
 	if (error && error != -EINVAL && error != -ENODATA)

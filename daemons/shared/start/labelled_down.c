@@ -41,10 +41,10 @@ static int refuse_open(struct reporter reporter, const char *name)
 		name);
 }
 
-/* Somebody else may have removed the device, and left what is below it. */
+/* Somebody else may have removed the device, and left what is below it. If that is unknown, the mirror counts as up. */
 static int take_down(struct reporter reporter, const struct labelled_mirror *mirror, bool exists)
 {
-	bool was_up = exists || label_member_count(mirror->name);
+	bool was_up = exists || label_member_count(mirror->name) != 0;
 	int error = was_up ? labelled_device_remove(mirror->name) : 0;
 
 	if (error == -EBUSY && labelled_device_is_open(mirror->name))

@@ -70,10 +70,10 @@ int label_member_replaces(const char *id, char old[DISK_ID_SIZE])
 	return 0;
 }
 
-size_t label_member_count(const char *name)
+int label_member_count(const char *name)
 {
 	const struct process *process = process_current();
-	size_t count = 0;
+	int count = 0;
 
 	(void)name;
 	for (uint32_t disk = 0; disk < LEG_DEVICES; disk++)
