@@ -3,8 +3,11 @@
 #ifndef CLOGD_DAEMONS_CLOCK_H
 #define CLOGD_DAEMONS_CLOCK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
+
+#define CLOCK_AGAIN_MS 50
 
 static inline uint64_t clock_now_ms(void)
 {
@@ -20,6 +23,15 @@ static inline void clock_pause_ms(unsigned int ms)
 	struct timespec time = {ms / 1000, (long)(ms % 1000) * 1000000L};
 
 	(void)nanosleep(&time, NULL);
+}
+
+/* For loops that try something again: pauses briefly, or returns false if clock_now_ms() has reached `until_ms`. */
+static inline bool clock_pause_before(uint64_t until_ms)
+{
+	if (clock_now_ms() >= until_ms)
+		return false;
+	clock_pause_ms(CLOCK_AGAIN_MS);
+	return true;
 }
 
 #endif

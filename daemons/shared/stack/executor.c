@@ -10,8 +10,6 @@
 #include "daemons/shared/dm/dm_top.h"
 #include "daemons/shared/dm/split_mirror.h"
 
-#define AGAIN_MS 50
-
 const char *executor_name(const struct legs_names *names, enum stack_role role)
 {
 	if (role == STACK_TOP)
@@ -165,8 +163,9 @@ int executor_take_step(struct executor *executor)
 	int error;
 
 	activity_begin("%s %s", verbs[step.action], executor_name(executor->names, step.role));
-	while ((error = perform(executor, step)) && error != -ENXIO && clock_now_ms() < until_ms)
-		clock_pause_ms(AGAIN_MS);
+	do
+		error = perform(executor, step);
+	while (error && error != -ENXIO && clock_pause_before(until_ms));
 	return stack_advance(&executor->observed, &executor->wanted, step, error);
 }
 

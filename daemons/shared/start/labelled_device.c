@@ -18,7 +18,6 @@
 #include "daemons/shared/stack/executor.h"
 #include "daemons/shared/stack/record_line.h"
 
-#define AGAIN_MS   50
 #define FAILURE_MS 1000
 #define OPEN_MS    5000 /* udev and clogd's probes open devices for a moment */
 /* clogd's helper may be waiting for I/O to end, and the kernel takes 15 s to repeat a request that a dead daemon has lost. */
@@ -30,9 +29,10 @@ static int repeat_while_busy(int (*act)(const char *name), const char *name, uns
 	uint64_t begun_ms = clock_now_ms();
 	int result;
 
-	while ((result = act(name)) < 0 && result != -ENXIO &&
-	       clock_now_ms() < begun_ms + (result == -EBUSY ? limit_ms : FAILURE_MS))
-		clock_pause_ms(AGAIN_MS);
+	do
+		result = act(name);
+	while (result < 0 && result != -ENXIO &&
+	       clock_pause_before(begun_ms + (result == -EBUSY ? limit_ms : FAILURE_MS)));
 	return result;
 }
 
@@ -119,9 +119,9 @@ int labelled_device_find(const struct labelled_mirror *mirror)
 	int error;
 
 	activity_begin("find its devices");
-	while ((error = find_device(mirror)) && error != -ENXIO && error != -EEXIST &&
-	       clock_now_ms() < until_ms)
-		clock_pause_ms(AGAIN_MS);
+	do
+		error = find_device(mirror);
+	while (error && error != -ENXIO && error != -EEXIST && clock_pause_before(until_ms));
 	return error;
 }
 

@@ -16,8 +16,7 @@
 #include "daemons/shared/start/labelled_expected.h"
 #include "daemons/shared/start/labelled_node.h"
 
-#define RECALL_TRIES    10
-#define RECALL_PAUSE_MS 100
+#define RECALL_MS 1000
 
 /* After this node's last write, so that a snapshot of a disk from before that has an older generation. */
 static void advance_labels(struct reporter reporter, const struct labelled_mirror *mirror)
@@ -152,11 +151,12 @@ static int stop_matching(struct reporter reporter, const struct labelled_list *l
 /* A mirror that is left out of the list would stay up unnoticed. */
 static void recall_patiently(struct labelled_list *list)
 {
+	uint64_t until_ms = clock_now_ms() + RECALL_MS;
+
 	activity_begin("read " PROCESS_RUN_DIR);
 	labelled_list_recall(list);
-	for (int i = 0; i < RECALL_TRIES && !list->is_whole; i++) {
+	while (!list->is_whole && clock_pause_before(until_ms)) {
 		labelled_list_free(list);
-		clock_pause_ms(RECALL_PAUSE_MS);
 		labelled_list_recall(list);
 	}
 }

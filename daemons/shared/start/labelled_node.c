@@ -157,11 +157,9 @@ int labelled_await_daemon(struct reporter reporter, struct labelled_node *node)
 	}
 	activity_begin("read Corosync's configuration");
 	/* A start writes the cluster's name into the labels, and other nodes would take the mirror for a stranger's. */
-	while (!labelled_read_cluster(&node->cluster) && node->has_corosync) {
-		if (clock_now_ms() >= until_ms)
+	while (!labelled_read_cluster(&node->cluster) && node->has_corosync)
+		if (!clock_pause_before(until_ms))
 			return reporter_fail(reporter, "cannot read Corosync's configuration");
-		clock_pause_ms(AGAIN_MS);
-	}
 	activity_end();
 	return 0;
 }
