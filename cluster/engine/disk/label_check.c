@@ -387,13 +387,14 @@ static bool is_due(const struct engine *engine, const struct mirror *mirror)
 {
 	const struct instance *table = mirror->log ? mirror->log->active : NULL;
 	uint64_t begun_ms = mirror->labels ? mirror->labels->begun_ms : 0;
+	uint64_t written_ms = engine->mirrors.count * PER_WRITTEN_MIRROR_MS;
 	const struct regionlog_node *own;
 
-	if (!table || table->state != INSTANCE_ACTIVE || !has_passed(engine, begun_ms, WRITTEN_MS))
+	if (!table || table->state != INSTANCE_ACTIVE)
 		return false;
 	if (has_passed(engine, begun_ms, IDLE_MS))
 		return true;
-	if (!has_passed(engine, begun_ms, engine->mirrors.count * PER_WRITTEN_MIRROR_MS))
+	if (!has_passed(engine, begun_ms, written_ms > WRITTEN_MS ? written_ms : WRITTEN_MS))
 		return false;
 	own = node_own_part(engine, mirror->uuid);
 	return own && !(regionset_is_empty(own->marked) && regionset_is_empty(own->working));

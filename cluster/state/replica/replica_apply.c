@@ -284,7 +284,6 @@ static void apply(struct replica *replica, uint32_t origin, const struct wire_op
 	/* What is found may have been made coarse, so that it goes into one message: more than the device calls dirty. */
 	if (op->kind == OP_FOUND) {
 		outcome->bits_changed = true;
-		outcome->changed_from = regionset_next(op->marked, 0);
 	} else if (op->kind == OP_REJOIN && outcome->log) {
 		outcome->bits_changed = outcome->log->region_count != old_count;
 		outcome->changed_from = old_count;

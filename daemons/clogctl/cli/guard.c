@@ -65,9 +65,14 @@ static bool ask(struct guard *guard)
 	return false;
 }
 
+bool guard_must_ask(const struct guard *guard)
+{
+	return *guard->losses && !guard->is_forced;
+}
+
 bool guard_allows(struct guard *guard)
 {
-	bool is_allowed = !*guard->losses || guard->is_forced || ask(guard);
+	bool is_allowed = !guard_must_ask(guard) || ask(guard);
 
 	if (guard->is_forced && guard->is_dry_run)
 		fputs(guard->losses, stdout);

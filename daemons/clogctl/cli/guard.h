@@ -30,6 +30,8 @@ void guard_add_loss(struct guard *guard, const char *format, ...)
 /* The same for data that could be lost later. --force is often given for other reasons, so then this is printed as a warning. */
 void guard_add_risk(struct guard *guard, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Whether guard_allows() needs the administrator's answer. */
+bool guard_must_ask(const struct guard *guard);
 /* False has been reported, and the command ends with CTL_ATTENTION. Either way the guard forgets the losses. */
 bool guard_allows(struct guard *guard);
 

@@ -254,7 +254,7 @@ static int check_nodes(struct creation *creation)
 		check.disks[i].has_signature = *request->disks[i].probe.signature.type;
 	}
 	/* The administrator is asked only about disks that no node uses. The answer may take long, so the nodes check again below. */
-	if (creation->guard.is_dry_run || (*creation->guard.losses && !creation->guard.is_forced))
+	if (creation->guard.is_dry_run || guard_must_ask(&creation->guard))
 		status = ask_nodes(creation, &check);
 	if (!status && !guard_allows(&creation->guard))
 		status = CTL_ATTENTION;

@@ -67,7 +67,7 @@ int on_all_nodes(const struct command *command, enum on_node_action action,
 	return status;
 }
 
-static int start_others(const struct command *command, uint64_t own_node, size_t count)
+static int start_all_elsewhere(const struct command *command, uint64_t own_node, size_t count)
 {
 	struct json_object *task = node_task_encode(ON_NODE_UP, NULL, 0);
 
@@ -79,17 +79,20 @@ static int start_others(const struct command *command, uint64_t own_node, size_t
 int on_all_nodes_up_all(const struct command *command, const struct labelled_up *up,
 			struct labelled_list *list, const char *const *names, size_t count)
 {
-	pid_t asker = count ? fork() : -1;
+	pid_t asker;
 	int status;
 	int others;
 
+	if (!count)
+		return CTL_FINE;
+	asker = fork();
 	if (asker == 0) {
 		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-		_exit(start_others(command, up->node.id, count));
+		_exit(start_all_elsewhere(command, up->node.id, count));
 	}
 	status = labelled_many_up(up, list, names, count);
 	if (asker < 0)
-		others = count ? start_others(command, up->node.id, count) : CTL_FINE;
+		others = start_all_elsewhere(command, up->node.id, count);
 	else if (TEMP_FAILURE_RETRY(waitpid(asker, &others, 0)) > 0 && WIFEXITED(others))
 		others = WEXITSTATUS(others);
 	else
