@@ -124,7 +124,12 @@ int dm_top_remove(const char *name)
 static void make_line(size_t first_leg, struct mirror_line *line)
 {
 	static const struct record_settings settings = {
-		"0badcafe-m", 1024, {.block_on_error = true}, .has_reserve = true};
+		.uuid = "0badcafe-m",
+		.region_size_sectors = 1024,
+		.switches.block_on_error = true,
+		.has_reserve = true,
+		.log_type = MIRROR_LOG_OF_KERNEL,
+	};
 	static const struct disk_devices disks = {
 		.list.shape = {.devices_id = 3, .count = 4, .spares = 1, .has_log = true},
 		.numbers = {"8:1", "8:2", "8:3", "8:4", [LEGS_LOG_PLACE] = "8:9"},
@@ -140,7 +145,8 @@ static struct executor starter(const struct mirror_line *line, uint8_t readable_
 
 	executor.observed.readable_legs = readable_legs;
 	executor.observed.reserved_sectors = mirror_line_reserved_sectors(line);
-	executor.wanted = stack_wanted_at_start(SECTORS, &executor.observed);
+	executor.observed.redefined_sectors = SECTORS;
+	executor.wanted.goal = STACK_GOAL_START;
 	return executor;
 }
 

@@ -151,16 +151,6 @@ struct stack_wanted stack_wanted(const struct legs_layout *layout,
 	return wanted;
 }
 
-static struct stack_step step_of(enum stack_action action, enum stack_role role)
-{
-	return (struct stack_step){.action = action, .role = role};
-}
-
-static struct stack_step wait_because(enum stack_reason reason)
-{
-	return (struct stack_step){.action = STACK_WAIT, .reason = reason};
-}
-
 static bool has_live(const struct stack_device *device)
 {
 	return device->live.target != STACK_NO_TABLE;
@@ -483,10 +473,9 @@ struct stack_table stack_table_to_load(const struct stack_wanted *wanted,
 {
 	if (wanted->goal == STACK_GOAL_RELOAD)
 		return observed->devices[step.role].live;
-	if (wanted->goal != STACK_GOAL_LEGS)
-		return wanted->tables[step.role];
-	return step.target == STACK_MIRROR ? *wanted_mirror(wanted)
-					   : table_of(observed, step.target);
+	return wanted->goal == STACK_GOAL_LEGS && step.target == STACK_MIRROR
+		       ? *wanted_mirror(wanted)
+		       : table_of(observed, step.target);
 }
 
 static int note_failure(struct stack_observed *observed, struct stack_step step, int error)

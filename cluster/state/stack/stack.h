@@ -90,7 +90,10 @@ struct stack_observed {
 
 enum stack_goal {
 	STACK_GOAL_LEGS, /* stack_wanted() */
-	/* From no device to a split mirror. The lower devices run at the barrier, and the top device behind it. */
+	/*
+	 * From no device to a split mirror, whose mirror target has `redefined_sectors`. The lower devices run at the barrier, and the top
+	 * device behind it.
+	 */
 	STACK_GOAL_START,
 	STACK_GOAL_STOP,
 	/* These concern one device, and give way to anybody who has begun to change that device. */
@@ -156,6 +159,10 @@ struct stack_step {
 #define STACK_DRAIN_S 20
 /* The same while other nodes wait for this one. */
 #define STACK_SHORT_DRAIN_S 2
+/* udev and clogd's probes open a device for a moment. */
+#define STACK_OPEN_S 5
+/* clogd's helper keeps devices open or locked while it waits for I/O, and the kernel takes 15 s to repeat a lost request. */
+#define STACK_HELPER_S 30
 
 /* How many legs of the entry's layout, from the first on, have every completed write. An entry with epoch 0 has one. */
 uint8_t stack_readable_legs(const struct legs_entry *entry);
@@ -173,9 +180,6 @@ bool stack_is_split(const struct stack_observed *observed);
 /* `layout` NULL asks for a reload. The length is the present one, unless a redefinition has given the mirror more. */
 struct stack_wanted stack_wanted(const struct legs_layout *layout,
 				 const struct stack_observed *observed);
-/* `length_sectors`: of the mirror target. The caller has filled in `reserved_sectors` and `readable_legs`. */
-struct stack_wanted stack_wanted_at_start(uint64_t length_sectors,
-					  const struct stack_observed *observed);
 /* The mirror is split or not as wanted. If it is, it is long enough and reads the wanted legs, whatever its mirror target has. */
 bool stack_has_wanted_form(const struct stack_wanted *wanted,
 			   const struct stack_observed *observed);

@@ -4,61 +4,40 @@
 #include <errno.h>
 #include <stddef.h>
 
-/* udev and clogd's probes open the top device for a moment. */
-#define TOP_OPEN_S 5
-/* Only clogd's helpers open the lower devices. A helper may wait for I/O, and the kernel takes 15 s to repeat a lost request. */
-#define LOWER_OPEN_S 30
 /* A device that stays suspended hangs its users, and one with a loaded table makes all later changes wait. */
 #define CLEAN_UP_S 10
 /* A suspend waits for the I/O in flight, and all new I/O waits meanwhile. So does the removal of a leg that has just failed. */
 #define RELOAD_DRAIN_S 5
-
-static const struct stack_step done = {.action = STACK_DONE};
-static const struct stack_step busy = {.action = STACK_WAIT, .reason = STACK_BUSY};
-
-struct stack_wanted stack_wanted_at_start(uint64_t length_sectors,
-					  const struct stack_observed *observed)
-{
-	struct stack_wanted wanted = {
-		.goal = STACK_GOAL_START,
-		.tables[STACK_TOP] = {.target = STACK_DELAY, .length_sectors = length_sectors},
-		.tables[STACK_READ] = {.target = STACK_READS, .length_sectors = length_sectors},
-		.tables[STACK_WRITE] = {.target = STACK_MIRROR, .length_sectors = length_sectors},
-	};
-
-	wanted.tables[STACK_TOP].length_sectors -= observed->reserved_sectors;
-	wanted.tables[STACK_READ].legs = observed->readable_legs;
-	return wanted;
-}
 
 /* The top device is created first, so that what a killed command leaves behind can be found by the mirror's name. */
 static struct stack_step start(const struct stack_wanted *wanted,
 			       const struct stack_observed *observed, enum stack_barrier barrier)
 {
 	static const enum stack_role load_order[] = {STACK_READ, STACK_WRITE, STACK_TOP};
+	static const enum stack_target targets[] = {[STACK_TOP] = STACK_DELAY,
+						    [STACK_READ] = STACK_READS,
+						    [STACK_WRITE] = STACK_MIRROR};
 	const struct stack_device *devices = observed->devices;
 
 	for (enum stack_role role = STACK_TOP; role < STACK_ROLES; role++)
 		if (!devices[role].exists)
-			return (struct stack_step){.action = STACK_CREATE, .role = role};
+			return step_of(STACK_CREATE, role);
 	for (size_t i = 0; i < STACK_ROLES; i++) {
 		enum stack_role role = load_order[i];
 
 		if (!devices[role].live.target && !devices[role].was_loaded)
-			return (struct stack_step){.action = STACK_LOAD,
-						   .role = role,
-						   .target = wanted->tables[role].target};
+			return (struct stack_step){
+				.action = STACK_LOAD, .role = role, .target = targets[role]};
 	}
 	for (enum stack_role role = STACK_WRITE; role > STACK_TOP; role--)
 		if (devices[role].was_loaded)
-			return (struct stack_step){.action = STACK_RESUME, .role = role};
+			return step_of(STACK_RESUME, role);
 	if (barrier == STACK_BARRIER_CLOSED)
-		return (struct stack_step){.action = STACK_WAIT, .reason = STACK_AT_BARRIER};
+		return wait_because(STACK_AT_BARRIER);
 	if (wanted->holds_reads && !devices[STACK_READ].suspended)
-		return (struct stack_step){.action = STACK_SUSPEND, .role = STACK_READ};
-	return devices[STACK_TOP].was_loaded
-		       ? (struct stack_step){.action = STACK_RESUME, .role = STACK_TOP}
-		       : done;
+		return step_of(STACK_SUSPEND, STACK_READ);
+	return devices[STACK_TOP].was_loaded ? step_of(STACK_RESUME, STACK_TOP)
+					     : step_of(STACK_DONE, STACK_TOP);
 }
 
 static struct stack_step stop(const struct stack_observed *observed)
@@ -67,11 +46,12 @@ static struct stack_step stop(const struct stack_observed *observed)
 
 	for (size_t i = 0; i < STACK_ROLES; i++)
 		if (observed->devices[order[i]].exists)
-			return (struct stack_step){
-				.action = STACK_REMOVE,
-				.role = order[i],
-				.patience_s = order[i] == STACK_TOP ? TOP_OPEN_S : LOWER_OPEN_S};
-	return done;
+			return (struct stack_step){.action = STACK_REMOVE,
+						   .role = order[i],
+						   .patience_s = order[i] == STACK_TOP
+									 ? STACK_OPEN_S
+									 : STACK_HELPER_S};
+	return step_of(STACK_DONE, STACK_TOP);
 }
 
 static struct stack_step insist(enum stack_action action, enum stack_role role)
@@ -98,17 +78,16 @@ static struct stack_step renew(const struct stack_wanted *wanted,
 	const struct stack_device *device = &observed->devices[wanted->role];
 
 	if (observed->failure)
-		return device->was_loaded
-			       ? insist(STACK_CLEAR, wanted->role)
-			       : (struct stack_step){.action = STACK_WAIT, .reason = STACK_FAILED};
+		return device->was_loaded ? insist(STACK_CLEAR, wanted->role)
+					  : wait_because(STACK_FAILED);
 	if (observed->has_begun && device->suspended)
 		return insist(STACK_RESUME, wanted->role);
 	if (device->was_loaded)
 		return suspend(wanted->role, device);
 	if (observed->has_begun)
-		return done;
+		return step_of(STACK_DONE, STACK_TOP);
 	if (device->suspended || device->loaded.target || !device->live.target)
-		return busy;
+		return wait_because(STACK_BUSY);
 	if (wanted->goal == STACK_GOAL_RELOAD)
 		return (struct stack_step){
 			.action = STACK_LOAD, .role = wanted->role, .target = device->live.target};
@@ -122,9 +101,9 @@ static struct stack_step set_suspended(const struct stack_wanted *wanted,
 	const struct stack_device *device = &observed->devices[wanted->role];
 
 	if (device->suspended == (wanted->goal == STACK_GOAL_SUSPEND))
-		return done;
+		return step_of(STACK_DONE, STACK_TOP);
 	if (device->loaded.target)
-		return busy;
+		return wait_because(STACK_BUSY);
 	return device->suspended ? insist(STACK_RESUME, wanted->role)
 				 : suspend(wanted->role, device);
 }

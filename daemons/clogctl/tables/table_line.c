@@ -10,6 +10,7 @@
 
 #include "common/disklog.h"
 #include "common/text_append.h"
+#include "daemons/shared/dm/mirror_line.h"
 
 #define SECTOR_BYTES 512
 
@@ -277,7 +278,7 @@ int table_line(const struct table_request *request, char *line, size_t line_size
 	write_log_words(request, false, words, sizeof(words));
 	*line = '\0';
 	text_append(line, line_size, "0 %" PRIu64 " mirror %s %u %s%s %s %zu", sectors,
-		    request->keeps_marks ? "clogd" : "userspace",
+		    request->keeps_marks ? MIRROR_LOG_OF_MODULE : MIRROR_LOG_OF_KERNEL,
 		    count_words(words) + 1 + request->integrated_flush, request->uuid,
 		    request->integrated_flush ? " integrated_flush" : "", words,
 		    request->leg_count);

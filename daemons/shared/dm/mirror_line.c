@@ -63,8 +63,7 @@ static int parse_log(struct words *words, struct mirror_line *line)
 
 size_t mirror_line_type_length(const char *parameters)
 {
-	/* The kernel's own log, and that of module/. */
-	static const char *const types[] = {"userspace", "clogd"};
+	static const char *const types[] = {MIRROR_LOG_OF_KERNEL, MIRROR_LOG_OF_MODULE};
 	size_t length = strcspn(parameters, " ");
 
 	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
@@ -158,17 +157,24 @@ void mirror_line_put_in_order(struct mirror_line *line)
 	line->first_leg = 0;
 }
 
+void mirror_legs_put_first(struct mirror_leg *legs, size_t position)
+{
+	struct mirror_leg first = legs[position];
+
+	memmove(legs + 1, legs, position * sizeof(*legs));
+	legs[0] = first;
+}
+
 void mirror_line_put_first(struct mirror_line *line, size_t place)
 {
-	struct mirror_leg first = line->legs[place];
-
 	assert(place < line->leg_count && !line->first_leg);
 	line->leg_count -= line->spare_count;
-	if (place >= line->leg_count)
+	if (place >= line->leg_count) {
 		line->spares[place - line->leg_count] = line->legs[0].device;
-	else
-		memmove(&line->legs[1], &line->legs[0], place * sizeof(first));
-	line->legs[0] = first;
+		line->legs[0] = line->legs[place];
+	} else {
+		mirror_legs_put_first(line->legs, place);
+	}
 	line->first_leg = place;
 }
 

@@ -16,6 +16,10 @@
 
 #include "common/ulog.h"
 
+/* The types of log, to the kernel: its own, and that of the module dm-log-clogd. */
+#define MIRROR_LOG_OF_KERNEL "userspace"
+#define MIRROR_LOG_OF_MODULE "clogd"
+
 #define MIRROR_LINE_SIZE  2048 /* with NUL; what does not fit is refused */
 #define MIRROR_LINE_WORDS 64
 #define MIRROR_LEGS_MAX   9
@@ -68,6 +72,8 @@ bool mirror_line_letters(const char *status, char letters[MIRROR_LETTERS_SIZE]);
 bool mirror_line_is_resyncing(const char *status);
 /* Those errors that the kernel repeats no write for until it has another table; not R, for it reads another leg then. */
 #define MIRROR_LETTERS_OF_WRITES "DFS"
+/* The other legs keep their order. */
+void mirror_legs_put_first(struct mirror_leg *legs, size_t position);
 /* Puts legs and spares in their usual order, where another one was named first. */
 void mirror_line_put_in_order(struct mirror_line *line);
 /* The reverse, for a line whose legs end with its spares. Afterwards they no longer do. */

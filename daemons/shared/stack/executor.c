@@ -50,20 +50,12 @@ static size_t list_legs(const struct executor *executor, struct mirror_leg legs[
 	return count;
 }
 
-static void put_first(struct mirror_leg *legs, size_t position)
-{
-	struct mirror_leg leg = legs[position];
-
-	memmove(legs + 1, legs, position * sizeof(*legs));
-	legs[0] = leg;
-}
-
 static int load_reads(const struct executor *executor, const struct stack_table *wanted)
 {
 	struct mirror_leg legs[MIRROR_LEGS_MAX] = {0};
 
 	(void)list_legs(executor, legs);
-	put_first(legs, wanted->read_position);
+	mirror_legs_put_first(legs, wanted->read_position);
 	return split_mirror_load_reads(executor->names, wanted->length_sectors, legs, wanted->legs);
 }
 

@@ -3,13 +3,11 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "common/logargs.h"
 
-#define MODULE_TYPE "clogd"
-
-struct record_settings record_settings_of_label(const struct label_record *record, bool uses_module)
+struct record_settings record_settings_of_label(const struct label_record *record,
+						const char *log_type)
 {
 	return (struct record_settings){
 		.uuid = record->uuid,
@@ -18,7 +16,7 @@ struct record_settings record_settings_of_label(const struct label_record *recor
 			     .integrated_flush =
 				     label_has_option(record, LABELLED_INTEGRATED_FLUSH)},
 		.has_reserve = label_has_option(record, LABELLED_RESERVE),
-		.uses_module = uses_module,
+		.log_type = log_type,
 	};
 }
 
@@ -29,7 +27,7 @@ struct record_settings record_settings_of_table(const struct mirror_line *live)
 		.region_size_sectors = mirror_line_region_size(live),
 		.switches = mirror_line_switches(live),
 		.has_reserve = mirror_line_has_word(live, LOGARGS_RESERVE),
-		.uses_module = strcmp(live->type, MODULE_TYPE) == 0,
+		.log_type = live->type,
 	};
 }
 
@@ -44,7 +42,7 @@ void record_line_make(const struct record_settings *settings, const struct disk_
 	const struct mirror_shape *shape = &disks->list.shape;
 
 	*line = (struct mirror_line){
-		.type = settings->uses_module ? MODULE_TYPE : "userspace",
+		.type = settings->log_type,
 		.uuid = settings->uuid,
 		.log = {log_type_name(LOG_TYPE_CORE), line->text, LOGARGS_LABELLED,
 			LOGARGS_RESERVE},

@@ -13,16 +13,17 @@ struct record_settings {
 	uint64_t region_size_sectors;
 	struct mirror_switches switches;
 	bool has_reserve; /* see LOGARGS_RESERVE */
-	bool uses_module; /* dm-log-clogd; each node decides that for itself */
+	const char *
+		log_type; /* MIRROR_LOG_OF_KERNEL or MIRROR_LOG_OF_MODULE; each node decides that for itself */
 };
 
-/* At a start. Both borrow the UUID. */
+/* At a start. Both borrow the UUID and the log's type. */
 struct record_settings record_settings_of_label(const struct label_record *record,
-						bool uses_module);
+						const char *log_type);
 /* Afterwards the kernel has them. */
 struct record_settings record_settings_of_table(const struct mirror_line *live);
 
-/* The line with all disks, whose legs end with the spares. It borrows from `disks` and the UUID. */
+/* The line with all disks, whose legs end with the spares. It borrows from `disks` and the settings' texts. */
 void record_line_make(const struct record_settings *settings, const struct disk_devices *disks,
 		      struct mirror_line *line);
 

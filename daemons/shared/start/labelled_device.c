@@ -19,12 +19,9 @@
 #include "daemons/shared/stack/record_line.h"
 
 #define FAILURE_MS 1000
-#define OPEN_MS    5000 /* udev and clogd's probes open devices for a moment */
-/* clogd's helper may be waiting for I/O to end, and the kernel takes 15 s to repeat a request that a dead daemon has lost. */
-#define HELPER_MS 30000
 
 /* Other errors than -EBUSY pass at once or never. -ENXIO is an answer: the device is gone. */
-static int repeat_while_busy(int (*act)(const char *name), const char *name, unsigned int limit_ms)
+static int repeat_while_busy(int (*act)(const char *name), const char *name, unsigned int limit_s)
 {
 	uint64_t begun_ms = clock_now_ms();
 	int result;
@@ -32,14 +29,14 @@ static int repeat_while_busy(int (*act)(const char *name), const char *name, uns
 	do
 		result = act(name);
 	while (result < 0 && result != -ENXIO &&
-	       clock_pause_before(begun_ms + (result == -EBUSY ? limit_ms : FAILURE_MS)));
+	       clock_pause_before(begun_ms + (result == -EBUSY ? limit_s * 1000 : FAILURE_MS)));
 	return result;
 }
 
 static int take_lock(const char *name)
 {
 	activity_begin("lock " PROCESS_TABLE_LOCK, name);
-	return repeat_while_busy(device_lock_open, name, HELPER_MS);
+	return repeat_while_busy(device_lock_open, name, STACK_HELPER_S);
 }
 
 /* Not the device's own lock, which clogd needs to finish a start. */
@@ -136,7 +133,7 @@ static int check_closed(const char *name)
 
 bool labelled_device_is_open(const char *name)
 {
-	return repeat_while_busy(check_closed, labelled_device_name(name).text, OPEN_MS) != 0;
+	return repeat_while_busy(check_closed, labelled_device_name(name).text, STACK_OPEN_S) != 0;
 }
 
 static int remove_stack(const struct legs_names *names)
@@ -170,7 +167,7 @@ int labelled_device_remove(const char *name)
 int labelled_device_release_disks(const char *name)
 {
 	activity_begin("remove the devices of its disks");
-	return repeat_while_busy(label_member_detach_all, name, OPEN_MS);
+	return repeat_while_busy(label_member_detach_all, name, STACK_OPEN_S);
 }
 
 /* --- creating it --- */
@@ -214,11 +211,15 @@ static int start_stack(struct executor *executor)
 int labelled_device_create(const char *name, const struct labelled_start *start)
 {
 	const struct record_settings settings =
-		record_settings_of_label(start->record, access(KERNEL_MODULE_PATH, F_OK) == 0);
+		record_settings_of_label(start->record, access(KERNEL_MODULE_PATH, F_OK) == 0
+								? MIRROR_LOG_OF_MODULE
+								: MIRROR_LOG_OF_KERNEL);
 	struct mirror_line line;
 	struct legs_names names;
-	struct executor executor = {
-		.names = &names, .line = &line, .observed.readable_legs = start->readable_legs};
+	struct executor executor = {.names = &names,
+				    .line = &line,
+				    .wanted.goal = STACK_GOAL_START,
+				    .observed.readable_legs = start->readable_legs};
 	char last_step[ACTIVITY_SIZE];
 	bool is_split;
 	int error = legs_names_of(name, &names, &is_split);
@@ -230,8 +231,7 @@ int labelled_device_create(const char *name, const struct labelled_start *start)
 	mirror_line_put_first(&line, start->first_leg < line.leg_count ? start->first_leg : 0);
 	line.is_nosync = start->is_nosync;
 	executor.observed.reserved_sectors = mirror_line_reserved_sectors(&line);
-	executor.wanted =
-		stack_wanted_at_start(start->disks.list.shape.size_sectors, &executor.observed);
+	executor.observed.redefined_sectors = start->disks.list.shape.size_sectors;
 	/* Somebody may have removed only the top device. */
 	error = remove_stack(&names);
 	if (!error)
@@ -242,7 +242,7 @@ int labelled_device_create(const char *name, const struct labelled_start *start)
 	close(lock);
 	activity_begin("have udev read %s", name);
 	dm_top_await_udev(executor.udev_cookie,
-			  repeat_while_busy(check_resumed, names.read, HELPER_MS) != 0);
+			  repeat_while_busy(check_resumed, names.read, STACK_HELPER_S) != 0);
 	activity_begin("%s", last_step);
 	return error;
 }

@@ -10,6 +10,7 @@
 #include "daemons/clogd/helper/stack/reload.h"
 #include "daemons/shared/client/json_read.h"
 #include "daemons/shared/clock.h"
+#include "daemons/shared/dm/mirror_line.h"
 #include "daemons/shared/labels/device_find.h"
 #include "daemons/shared/paths.h"
 #include "daemons/shared/start/labelled_list.h"
@@ -44,7 +45,8 @@ static bool set_module(const struct device_entry *entry, bool is_used, struct vo
 	device_actions_protect();
 	for (int i = 0; i < TRIES && error == -EBUSY; i++) {
 		clock_pause_ms(i ? PAUSE_MS : 0);
-		error = reload_with_kernel_log(entry, is_used ? "clogd" : "userspace");
+		error = reload_with_kernel_log(entry, is_used ? MIRROR_LOG_OF_MODULE
+							      : MIRROR_LOG_OF_KERNEL);
 	}
 	if (error == -EBUSY)
 		return vote_refuse(vote, "the mirror is suspended there, or its legs are being "
