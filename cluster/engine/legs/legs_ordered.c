@@ -224,21 +224,22 @@ void legs_heard(struct engine *engine, uint32_t node, const struct wire_op *op)
 /*
  * The server drops a failed log device only after each node has reported whether it can save the record. If the device
  * works again before that, each node reloads its table, because a kernel that was told of the failure holds its writes
- * until then.
+ * until then. If a table with other legs has ended the failure, no kernel was told of it under that table, so none needs a reload.
  */
 static void hear_health(struct engine *engine, struct legs_watch *watch, bool failed)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
 
 	legs_decide_now(engine, watch);
-	if (!state || !state->devices_id)
+	if (!state || (failed && !state->devices_id))
 		return;
 	if (failed) {
 		watch->log.failed_id = state->devices_id;
 		legs_raise_alarm(engine, watch);
 	} else if (watch->log.has_failed) {
 		legs_end_alarm(watch);
-		if (legs_table_is_settled(watch) || legs_table_is_agreed(engine, watch))
+		if (watch->log.failed_id == state->devices_id &&
+		    (legs_table_is_settled(watch) || legs_table_is_agreed(engine, watch)))
 			legs_want_reload(engine, watch);
 	}
 	watch->log.has_failed = failed;
@@ -253,12 +254,6 @@ void legs_log_health_changed(struct engine *engine, const char *uuid)
 		return;
 	if (state->failed)
 		watch->log.failed_id = state->devices_id;
-	/* The first table with other legs has ended the failure. No kernel was told of it under such a table, so none needs a reload. */
-	if (watch->log.has_failed && watch->log.failed_id != state->devices_id) {
-		legs_end_alarm(watch);
-		legs_decide_now(engine, watch);
-		watch->log.has_failed = false;
-	}
 	if (watch->log.has_failed != state->failed)
 		hear_health(engine, watch, state->failed);
 }
