@@ -93,10 +93,11 @@ struct harness_device {
 	uint32_t major, minor;
 	uint32_t block_bytes;
 	uint64_t size_bytes;
-	uint8_t *bytes;
-	bool fails;   /* each read and write: -EIO */
-	bool is_gone; /* it cannot be opened: -ENXIO */
-	int opens;    /* handles that are open now */
+	uint8_t *bytes;   /* the write maps follow the log */
+	bool fails;       /* each read and write: -EIO */
+	bool is_gone;     /* it cannot be opened: -ENXIO */
+	bool is_stand_in; /* for the log device of a mirror whose log is on its legs */
+	int opens;        /* handles that are open now */
 };
 
 struct harness_event;
@@ -109,6 +110,8 @@ struct harness {
 	void (*add_ports)(struct engine_ports *ports);
 	/* NULL, or what else a daemon that starts recalls. */
 	void (*recall)(struct harness_node *node);
+	/* NULL, or what a test checks when a write has landed, before its node hears of that. */
+	void (*after_write)(struct harness *harness, const struct harness_device *device);
 	uint64_t now_ms;
 	struct engine_settings settings; /* of daemons that start from now on */
 	const char *uuid;                /* of the requests that the helpers send */
@@ -116,6 +119,7 @@ struct harness {
 	struct harness_node nodes[HARNESS_NODES_MAX];
 	size_t node_count;
 	bool hold_bus, hold_disk;
+	bool is_disk_reversed; /* the newest job ends first */
 	bool keeps_marks; /* kernels do not clear what is marked still before they send POSTSUSPEND */
 	struct harness_event *first_event, **last_event;
 	struct harness_job *first_job, **last_job;

@@ -34,7 +34,7 @@ struct harness_device *harness_device(struct harness *harness, const char *name)
 		device->major = device->minor = 0;
 	device->block_bytes = 512;
 	device->size_bytes = DEVICE_BYTES;
-	device->bytes = memory_new(1, DEVICE_BYTES);
+	device->bytes = memory_new(2, DEVICE_BYTES);
 	device->next = harness->devices;
 	harness->devices = device;
 	return device;
@@ -97,6 +97,11 @@ void harness_disk_submit(struct harness_node *node, const struct disk_job *job)
 		entry->data = memory_copy(job->data, job->length_bytes);
 	node->disk_reads += job->kind == DISK_READ;
 	node->disk_writes += job->kind == DISK_WRITE;
+	if (harness->is_disk_reversed && harness->first_job) {
+		entry->next = harness->first_job;
+		harness->first_job = entry;
+		return;
+	}
 	*harness->last_job = entry;
 	harness->last_job = &entry->next;
 }
@@ -114,6 +119,7 @@ static void open_device(struct harness *harness, const struct harness_job *entry
 	result->result = handle_of(harness, device, entry->node);
 	result->size_bytes = device->size_bytes;
 	result->block_bytes = device->block_bytes;
+	result->is_stand_in = device->is_stand_in;
 	result->major = device->major;
 	result->minor = device->minor;
 }
@@ -122,17 +128,21 @@ static void transfer(struct harness *harness, const struct harness_job *entry,
 		     struct disk_result *result)
 {
 	struct harness_device *device = device_of(harness, entry->job.handle, entry->node);
-	uint8_t *place = device->bytes + entry->job.offset_bytes;
+	uint8_t *place =
+		device->bytes + (entry->job.is_in_map ? DEVICE_BYTES : 0) + entry->job.offset_bytes;
 
 	if (device->fails) {
 		result->result = -EIO;
 		return;
 	}
 	result->result = entry->job.length_bytes;
-	if (entry->job.kind == DISK_READ)
+	if (entry->job.kind == DISK_READ) {
 		result->data = place;
-	else
-		memcpy(place, entry->data, entry->job.length_bytes);
+		return;
+	}
+	memcpy(place, entry->data, entry->job.length_bytes);
+	if (harness->after_write)
+		harness->after_write(harness, device);
 }
 
 bool harness_step_disk(struct harness *harness)

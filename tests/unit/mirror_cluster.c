@@ -7,6 +7,8 @@
 
 #include "tests/unit/unit.h"
 
+#include "cluster/state/label/label.h"
+
 struct machine machines[NODES + 1];
 
 static struct machine *machine_of(void *context)
@@ -107,6 +109,12 @@ static struct disk_list disks_of(const struct machine *machine)
 		.shape = {.devices_id = 5, .count = 2, .has_log = true, .size_sectors = SECTORS},
 		.ids = {"naa.a", "naa.b", [LEGS_LOG_PLACE] = "naa.log"}};
 
+	if (machine->has_log_on_legs) {
+		list.shape.size_sectors = LARGE_REGIONS * (SECTORS / REGIONS);
+		strcpy(list.ids[0], FIRST_LEG_ID);
+		strcpy(list.ids[1], SECOND_LEG_ID);
+		label_make_stand_in(HARNESS_UUID, list.ids[LEGS_LOG_PLACE]);
+	}
 	if (!machine->set.generation)
 		return list;
 	list.shape = machine->set.shape;
@@ -122,6 +130,7 @@ static void construct(struct harness *harness, uint32_t node, uint64_t luid,
 	char log[64] = "clustered-core";
 	char table[128];
 
+	harness_device(harness, "254:9")->is_stand_in = machines[node].has_log_on_legs;
 	if (!layout->log_in_memory)
 		(void)snprintf(log, sizeof(log), "clustered-disk %s",
 			       strcmp(disks.ids[LEGS_LOG_PLACE], "naa.log") ? "254:9"

@@ -9,6 +9,11 @@
 #define NODES   3
 #define SECTORS 16384
 #define REGIONS 16
+/* Of a mirror that has its log on the legs. Its bitmap has 200 blocks. */
+#define LARGE_REGIONS (200 * BLOCK_REGIONS)
+#define BLOCK_REGIONS UINT64_C(32768)
+#define FIRST_LEG_ID  "label.aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+#define SECOND_LEG_ID "label.bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
 
 /* A node's helper and kernel, which do at once what the daemon asks for. */
 struct machine {
@@ -22,6 +27,7 @@ struct machine {
 	uint16_t refused;           /* its kernel loads no table with one of these legs */
 	bool has_cache;             /* its legs need flushes, which the test answers */
 	bool is_labelled;           /* its tables have that word */
+	bool has_log_on_legs;       /* then the mirror has LARGE_REGIONS */
 	bool is_stuck;              /* its helper does not answer */
 	/* What was asked. */
 	uint16_t preferred; /* a bit for the place that its read device is to try first */

@@ -5,6 +5,7 @@
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_input.h"
 #include "cluster/state/wire/wire.h"
+#include "common/disklog.h"
 #include "tests/unit/mirror_cluster.h"
 
 static void set_failing(struct harness *harness, uint16_t failing)
@@ -110,6 +111,68 @@ static void a_full_copy_of_an_overtaken_layout_does_not_end_the_record(void **st
 	harness_run(harness);
 	assert_int_equal(harness_log(harness, 1).attached_count, 1);
 	assert_true(legs_are_missing_writes(harness_node(harness, 2)->engine, HARNESS_UUID));
+	cluster_end(harness);
+}
+
+/* In every fourth block of the bitmap, and in more blocks than one round of the log writer takes. */
+#define SCATTERED 48
+
+static uint64_t scattered_region(uint64_t index)
+{
+	return (index + 1) * 4 * BLOCK_REGIONS;
+}
+
+static uint64_t count_scattered_clean(const struct harness_device *leg)
+{
+	uint64_t count = 0;
+
+	for (uint64_t i = 0; i < SCATTERED; i++)
+		count += harness_device_is_clean(leg, scattered_region(i));
+	return count;
+}
+
+static uint64_t epoch_before_drop;
+
+static bool vouches_for_drop(const struct harness_device *leg)
+{
+	return disklog_shows_missed(leg->bytes) &&
+	       legs_header_epoch(HARNESS_UUID, leg->bytes) > epoch_before_drop;
+}
+
+static void check_header_is_last(struct harness *harness, const struct harness_device *leg)
+{
+	(void)harness;
+	if (vouches_for_drop(leg))
+		assert_int_equal(count_scattered_clean(leg), 0);
+}
+
+/* The remaining leg's copy may lack marks, as after a round that has failed. */
+static void a_drop_writes_the_dirty_blocks_only_and_then_the_header(void **state)
+{
+	const uint64_t unwritten = scattered_region(SCATTERED / 2) + 2 * BLOCK_REGIONS;
+	struct harness_device *leg;
+	struct harness *harness;
+
+	(void)state;
+	for (uint32_t node = 1; node <= NODES; node++)
+		machines[node].is_labelled = machines[node].has_log_on_legs = true;
+	harness = cluster_start(NODES, false);
+	leg = harness_device(harness, SECOND_LEG_ID);
+	for (uint64_t i = 0; i < SCATTERED; i++)
+		harness_mark_flush(harness, 2, machines[2].luid, scattered_region(i));
+	cluster_wait_ms(harness, 10000);
+	assert_int_equal(count_scattered_clean(leg), 0);
+	for (uint64_t i = 0; i < SCATTERED; i++)
+		harness_device_set_bits(leg, scattered_region(i), scattered_region(i) + 1, true);
+	epoch_before_drop = machines[1].entry.epoch;
+	/* A write of its block would make this bit clean again. */
+	harness_device_set_bits(leg, unwritten, unwritten + 1, false);
+	harness->is_disk_reversed = true;
+	harness->after_write = check_header_is_last;
+	set_failing(harness, 1);
+	cluster_assert_legs(5, "1");
+	assert_true(vouches_for_drop(leg));
+	assert_false(harness_device_is_clean(leg, unwritten));
 	cluster_end(harness);
 }
 
@@ -251,6 +314,7 @@ int main(void)
 		cmocka_unit_test(a_leg_that_is_dropped_while_the_log_is_in_doubt_lacks_everything),
 		cmocka_unit_test(a_leg_that_was_found_to_lack_everything_still_does),
 		cmocka_unit_test(a_bitmap_of_an_earlier_epoch_is_not_trusted),
+		cmocka_unit_test(a_drop_writes_the_dirty_blocks_only_and_then_the_header),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
