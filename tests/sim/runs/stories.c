@@ -1014,11 +1014,23 @@ static void tell_writes_in_resync_after_death(struct world *world)
 	check_legs_equal(world);
 }
 
+/* Each kernel has been told to ask about no region but the last. */
+static bool all_let_writes_pass(struct world *world)
+{
+	for (uint32_t id = 1; id <= world->settings.node_count; id++) {
+		const struct kernel_log *log = story_device(world, id)->live->log;
+
+		if (log->in_sync_hint < log->region_count - 1)
+			return false;
+	}
+	return true;
+}
+
 /* The kernel copies to the second leg too, which is complete and must stay so. Writes do not wait for the whole resync. */
 static void tell_writes_in_resync_of_third_leg(struct world *world)
 {
 	const uint64_t *counts = world->counts.of;
-	uint64_t put_back;
+	uint64_t put_back, copies;
 
 	story_start(world);
 	set_leg_offline(world, 1, 2, true);
@@ -1028,6 +1040,11 @@ static void tell_writes_in_resync_of_third_leg(struct world *world)
 	story_set_leg_offline(world, 1, 2, false);
 	STORY_AWAIT(world, all_use_legs(world, 3));
 	story_run_ms(world, 1000);
+	/* Two nodes that began to copy before they wrote let no writes pass until one of these copies has ended, however long that takes. */
+	copies = story_count_copies(world);
+	STORY_AWAIT(world, all_let_writes_pass(world));
+	story_expect(world, story_count_copies(world) - copies <= world->settings.node_count,
+		     "writes wait only for the copies that were under way");
 	put_back = counts[COUNT_PUT_BACK];
 	story_expect(world, !check_all_resynced(world), "the third leg is being resynced");
 	STORY_AWAIT(world, check_all_resynced(world));
