@@ -104,6 +104,7 @@ static _Noreturn void be_worker(int socket)
 	void *request;
 	size_t kept;
 
+	show("");
 	/* A shell waits until all have closed the command's output, and may have passed on a lock. */
 	if (dup2(socket, STDIN_FILENO) < 0 || (shared >= 0 && dup2(shared, STDOUT_FILENO) < 0))
 		_exit(EXIT_FAILURE);
