@@ -65,6 +65,7 @@ void legs_zero(struct legs *legs, uint32_t device, uint32_t first_region, uint32
 	for (uint32_t block = first_region * BLOCKS_PER_REGION;
 	     block < end_region * BLOCKS_PER_REGION; block++) {
 		legs->content[device][block] = legs->stable[device][block] = 0;
+		legs->zeroed_us[device][block / BLOCKS_PER_REGION] = legs->world->clock.now_us;
 		legs->unreadable[device][block] = false;
 	}
 }
@@ -93,13 +94,15 @@ static void put(struct legs *legs, const struct leg_access *access)
 	legs->written_us[access->leg][access->block] = legs->world->clock.now_us;
 }
 
-/* What was written since it began may still be lost. */
+/* What was written since the flush began may still be lost. Zeros of the array were stable at once, and stay. */
 static void save(struct legs *legs, const struct leg_access *access)
 {
 	if (access->begun_us < legs->saved_us[access->leg])
 		return;
 	legs->saved_us[access->leg] = access->begun_us;
-	memcpy(legs->stable[access->leg], access->saved, sizeof(legs->stable[access->leg]));
+	for (uint32_t block = 0; block < BLOCKS_MAX; block++)
+		if (legs->zeroed_us[access->leg][block / BLOCKS_PER_REGION] <= access->begun_us)
+			legs->stable[access->leg][block] = access->saved[block];
 }
 
 static void perform(struct leg_access *access)

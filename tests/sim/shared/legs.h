@@ -54,12 +54,13 @@ struct legs {
 	uint32_t exchanged;
 	const uint32_t *
 		restored; /* NULL, or the snapshot that such a disk has instead: its zeros are kept */
-	bool is_volatile;                           /* they have such caches */
-	uint32_t stable[LEG_DEVICES][BLOCKS_MAX];   /* what a flush has saved from them */
-	uint64_t saved_us[LEG_DEVICES];             /* when the newest flush that has ended began */
-	bool broken[NODES_MAX + 1][LEG_DEVICES];    /* paths, by node */
-	bool bad_flush[NODES_MAX + 1][LEG_DEVICES]; /* flushes fail, the rest works */
-	bool unreadable[LEG_DEVICES][BLOCKS_MAX];   /* until it is written */
+	bool is_volatile;                         /* they have such caches */
+	uint32_t stable[LEG_DEVICES][BLOCKS_MAX]; /* what a flush has saved from them */
+	uint64_t saved_us[LEG_DEVICES];           /* when the newest flush that has ended began */
+	uint64_t zeroed_us[LEG_DEVICES][REGIONS_MAX]; /* when legs_zero() did that last */
+	bool broken[NODES_MAX + 1][LEG_DEVICES];      /* paths, by node */
+	bool bad_flush[NODES_MAX + 1][LEG_DEVICES];   /* flushes fail, the rest works */
+	bool unreadable[LEG_DEVICES][BLOCKS_MAX];     /* until it is written */
 	uint64_t repair_delay_us; /* so long a write of users/repair_helper.h is on its way */
 	/*
 	 * The array presents another volume, with this label, in place of the disk; NULL: it does not. That volume takes the node's
