@@ -17,14 +17,6 @@
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/world.h"
 
-static bool decides(const struct daemon *daemon)
-{
-	struct engine_status status;
-
-	engine_status(daemon->engine, &status);
-	return status.joined && status.quorate;
-}
-
 static bool has_mirror(const struct node *node)
 {
 	for (uint32_t i = 0; node->kernel && i < node->world->settings.mirror_count; i++)
@@ -138,7 +130,7 @@ void check_founding(struct daemon *daemon)
 	struct world *world = daemon->world;
 	bool decided_before = daemon->decides;
 
-	daemon->decides = decides(daemon);
+	daemon->decides = daemon_is_quorate(daemon);
 	if (!daemon->decides || decided_before)
 		return;
 	daemon->decisions++;

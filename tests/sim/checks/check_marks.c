@@ -132,18 +132,13 @@ void check_disk(struct disk *disk)
  */
 static bool is_current(const struct world *world, const struct daemon *daemon)
 {
-	struct engine_status status;
-
 	if (!bus_is_caught_up(&world->bus, daemon->node->id) ||
 	    !bus_is_quorate(&world->bus, daemon->node->id))
 		return false;
 	for (int source = 0; source < SOURCES; source++)
 		if (daemon->queues[source].count)
 			return false;
-	if (!world->bus.nodes[daemon->node->id].joined)
-		return false;
-	engine_status(daemon->engine, &status);
-	return status.joined && status.quorate;
+	return world->bus.nodes[daemon->node->id].joined && daemon_is_quorate(daemon);
 }
 
 static void check_region(struct world *world, struct daemon *daemon, const struct kernel_log *log,

@@ -96,16 +96,8 @@ struct seen_disk disk_set_file_find_seen(const char *uuid, const struct label_re
 
 static void await_daemon(void)
 {
-	for (;;) {
-		const struct daemon *daemon = node_listening_daemon(process_current()->node);
-		struct engine_status status = {0};
-
-		if (daemon)
-			engine_status(daemon->engine, &status);
-		if (status.joined && status.quorate)
-			return;
+	while (!daemon_is_quorate(node_listening_daemon(process_current()->node)))
 		process_pause_ms(POLL_MS);
-	}
 }
 
 static bool run_up(struct labelled_up *up)

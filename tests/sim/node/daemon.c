@@ -220,6 +220,15 @@ void daemon_kill(struct daemon *daemon)
 	bus_leave(&daemon->world->bus, daemon->node->id, VIEW_PROCDOWN);
 }
 
+bool daemon_is_quorate(const struct daemon *daemon)
+{
+	struct engine_status status = {0};
+
+	if (daemon)
+		engine_status(daemon->engine, &status);
+	return status.joined && status.quorate;
+}
+
 void daemon_stop(struct daemon *daemon)
 {
 	TRACE(daemon->world, daemon->node->id, "clogd is asked to stop");

@@ -142,6 +142,8 @@ void daemon_delay_group(struct daemon *daemon, uint64_t duration_us);
 void daemon_overrun(struct daemon *daemon, uint64_t duration_us);
 /* After each call of its engine: when to come back, and whether a daemon that is asked to stop may. */
 void daemon_settle(struct daemon *daemon);
+/* By its own status, it has joined the cluster and has quorum. False for NULL. */
+bool daemon_is_quorate(const struct daemon *daemon);
 uint64_t daemon_now_ms(const struct daemon *daemon);
 /*
  * What its status says of one log. Of the pointers, only `uuid` and `state` may be used. If there is no daemon, or it does not

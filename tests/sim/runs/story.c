@@ -370,14 +370,6 @@ void story_reload_in_step(struct world *world)
 
 /* --- an administrator on one node --- */
 
-static bool is_quorate(const struct daemon *daemon)
-{
-	struct engine_status status;
-
-	engine_status(daemon->engine, &status);
-	return status.joined && status.quorate;
-}
-
 void story_set_leg_offline(struct world *world, uint32_t node, unsigned int place, bool offline)
 {
 	struct daemon *daemon = world->nodes[node]->daemon;
@@ -385,7 +377,7 @@ void story_set_leg_offline(struct world *world, uint32_t node, unsigned int plac
 	/* That a first copy is done, all daemons know a little later. */
 	story_run_ms(world, 1000);
 	/* A node that was fenced may be joining just now, and quorum is unsure meanwhile. */
-	STORY_AWAIT(world, is_quorate(daemon));
+	STORY_AWAIT(world, daemon_is_quorate(daemon));
 	story_expect(world,
 		     engine_set_leg_offline(daemon->engine, daemon_now_ms(daemon),
 					    world->mirrors[0]->uuid, place,
