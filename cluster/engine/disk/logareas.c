@@ -68,6 +68,7 @@ void logareas_choose(struct engine *engine, const char *uuid, struct instance *t
 	free(table->areas);
 	table->areas = areas;
 	table->area_count = count;
+	table->may_lack_area = !legs_are_known(engine, uuid, &table->args);
 }
 
 int64_t logareas_opened(struct engine *engine, struct instance *table, uint64_t key,

@@ -227,7 +227,9 @@ struct leg_with_log {
 	const char *id; /* valid until the next input */
 	bool is_complete;
 };
-/* For a table that has its log on the legs. Returns how many there are. */
+/* The record tells to which legs the table writes. It does not for a table that clogd has made for a former layout. */
+bool legs_are_known(const struct engine *engine, const char *uuid, const struct logargs *table);
+/* For a table that has its log on the legs. Returns how many there are. Some may be left out unless legs_are_known(). */
 size_t legs_with_log(const struct engine *engine, const char *uuid, const struct logargs *table,
 		     struct leg_with_log legs[LEGS_MAX]);
 /* The record has the disk with that identity in use. */

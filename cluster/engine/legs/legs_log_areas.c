@@ -26,6 +26,20 @@ struct legs_entry legs_known_entry(const struct engine *engine, const char *uuid
 								: (struct legs_entry){0};
 }
 
+/* Until a drop takes effect, the administrator's table may be resumed, and writes to all legs that it names. */
+static bool is_configured_in_use(const struct legs_entry *entry, const struct logargs *table)
+{
+	return table->devices_id == entry->configured_id && table->devices_id == entry->previous_id;
+}
+
+bool legs_are_known(const struct engine *engine, const char *uuid, const struct logargs *table)
+{
+	const struct legs_entry entry = legs_known_entry(engine, uuid);
+
+	return !legs_of_table(engine, uuid, table).are_outdated ||
+	       is_configured_in_use(&entry, table);
+}
+
 size_t legs_with_log(const struct engine *engine, const char *uuid, const struct logargs *table,
 		     struct leg_with_log legs[LEGS_MAX])
 {
@@ -43,8 +57,7 @@ size_t legs_with_log(const struct engine *engine, const char *uuid, const struct
 		if (label_is_id(id))
 			legs[count++] = (struct leg_with_log){id, i < entry.layout.complete};
 	}
-	/* Until a drop takes effect, the administrator's table may be resumed, and writes to that leg too. */
-	if (table->devices_id != entry.configured_id || table->devices_id != entry.previous_id)
+	if (!is_configured_in_use(&entry, table))
 		return count;
 	for (uint8_t place = 0; place < entry.configured - entry.spares; place++) {
 		const char *id =

@@ -165,6 +165,7 @@ struct instance {
 	bool is_on_legs;
 	struct log_area *areas; /* owned */
 	size_t area_count;
+	bool may_lack_area; /* the table may write to a leg that has no area here, so no mark can be written */
 	bool has_failed_round; /* as the log writer, the last time */
 };
 

@@ -165,6 +165,38 @@ static void tell_table_is_resumed_before_drop(struct world *world)
 	run_converge(world);
 }
 
+/* The record has only the legs after the drop, and the next daemon cannot know that the table still writes to a third one. */
+static void tell_daemon_is_new_before_drop(struct world *world)
+{
+	struct story_io *write;
+
+	story_start(world);
+	story_set_leg_offline(world, 2, 2, true);
+	story_run_ms(world, 15000);
+	story_write(world, 3, REGION(3));
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_run_ms(world, 5000);
+	story_suspend(world, 1);
+	story_set_leg_offline(world, 2, 0, true);
+	STORY_AWAIT(world, is_leg_dropped(world) && story_device(world, 2)->suspended);
+	node_kill_daemon(world->nodes[1]);
+	story_run_ms(world, 1000);
+	node_start_daemon(world->nodes[1]);
+	STORY_AWAIT(world, daemon_is_quorate(world->nodes[1]->daemon));
+	write = story_start_write(world, 1, REGION(40));
+	story_resume(world, 1);
+	story_run_ms(world, 5000);
+	story_expect(world, !is_drop_used(world), "the drop still waits");
+	story_expect(world, !write->is_over, "a write waits whose mark one leg would lack");
+	fencer_start(world);
+	STORY_AWAIT(world, is_drop_used(world));
+	story_wait(write, 30000);
+	story_expect_read_back(write, 2, 30000);
+	bus_heal(&world->bus);
+	make_whole(world);
+	run_converge(world);
+}
+
 static void tell_start_without_either_leg(struct world *world)
 {
 	start(world);
@@ -499,6 +531,7 @@ const struct story log_stories[] = {
 	STORY(table_is_resumed_before_drop, "a leg that is written has the marks too", labelled),
 	{"own_table_is_resumed_before_drop", "also if clogd has made the table", NODES,
 	 LOG_TYPE_DISK, tell_table_is_resumed_before_drop, with_three_legs},
+	STORY(daemon_is_new_before_drop, "or else writes wait", with_three_legs),
 	STORY(start_without_either_leg, "the other one tells what it lacks", labelled),
 	STORY(start_without_bare_leg, "unless it has no label", with_bare_leg),
 	STORY(third_leg_misses_power_failure, "so do two others", with_three_legs),
