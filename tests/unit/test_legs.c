@@ -167,6 +167,10 @@ static void a_leg_that_works_again_is_taken_back_and_copied(void **state)
 	views[1].good_ms = HOUR - 29999;
 	assert_int_equal(legs_decide(&question, &change), LEGS_STAY);
 	views[1].good_ms = HOUR - 30000;
+	/* The delay also counts from the drop, even if no node that is left has seen the leg fail. */
+	question.dropped_ms[0] = HOUR - 29999;
+	assert_int_equal(legs_decide(&question, &change), LEGS_STAY);
+	question.dropped_ms[0] = HOUR - 30000;
 	assert_int_equal(legs_decide(&question, &change), LEGS_TAKE_BACK);
 	assert_layout(&change, 1, "10");
 	assert_int_equal(change.returns, 1);

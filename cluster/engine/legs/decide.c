@@ -114,7 +114,8 @@ static bool works_everywhere(const struct legs_question *question, uint8_t place
 					  : legs_patience_ms(question->return_after_ms,
 							     question->record->entry.returns);
 
-	if (question->daemon_is_missing && !is_readded)
+	if ((question->daemon_is_missing && !is_readded) ||
+	    question->now_ms < question->dropped_ms[place] + patience_ms)
 		return false;
 	for (size_t i = 0; i < question->view_count; i++)
 		if (fails_at(&question->views[i], place) ||

@@ -38,6 +38,8 @@ struct legs_question {
 	bool save_has_failed; /* some node has reported LEGS_CANNOT_KEEP, and is not merely assumed to */
 	/* A node has the mirror and no daemon: after a change, all writes would wait for it. */
 	bool daemon_is_missing;
+	/* By place: when the disk was taken out of use, or 0. The node that saw the failure may have no view any more. */
+	uint64_t dropped_ms[DISK_PLACES];
 	const struct legs_view *views;
 	size_t view_count; /* at least 1 */
 };

@@ -67,8 +67,6 @@ void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t no
 /* A disk in use fails: the server waits for new views of all nodes before it decides. */
 void legs_raise_alarm(struct engine *engine, struct legs_watch *watch);
 void legs_end_alarm(struct legs_watch *watch);
-/* A disk was taken out of use for a failure that no view shows, and must not count as having worked all the time. */
-void legs_restart_return_delay(const struct engine *engine, struct legs_watch *watch);
 /* The record has other disks in its places, so what was found out about these is void. */
 void legs_start_afresh(struct engine *engine, struct legs_watch *watch);
 /* `of_table`: also how many legs and spares there are. */
@@ -78,8 +76,9 @@ void legs_forget_views(struct legs_watch *watch, bool of_table);
 /* Returns the disks that answer, and count as failing on this node all the same. */
 uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,
 			     const struct legs_sight *sight);
-/* These were put into use just now. */
-void legs_disks_returned(const struct engine *engine, struct legs_watch *watch, uint16_t places);
+/* The disks in use have changed just now. Both masks have LEGS_LOG_BIT unless the log is in memory. */
+void legs_disks_changed(const struct engine *engine, struct legs_watch *watch, uint16_t before,
+			uint16_t after);
 /* Writes to these have failed, although they can be read. */
 void legs_disks_refuse_writes(struct engine *engine, struct legs_watch *watch, uint16_t places);
 void legs_forget_obstacles(struct legs_watch *watch);

@@ -195,14 +195,20 @@ uint16_t legs_find_obstacles(struct engine *engine, struct legs_watch *watch,
 	return failing;
 }
 
-void legs_disks_returned(const struct engine *engine, struct legs_watch *watch, uint16_t places)
+void legs_disks_changed(const struct engine *engine, struct legs_watch *watch, uint16_t before,
+			uint16_t after)
 {
-	for (uint8_t place = 0; place < DISK_PLACES; place++)
-		if (places & (1U << place)) {
-			watch->disks[place].returned_ms = engine->now_ms;
-			watch->disks[place].retry_ms = 0;
-			watch->disks[place].is_erasable = false;
+	for (uint8_t place = 0; place < DISK_PLACES; place++) {
+		struct legs_disk *disk = &watch->disks[place];
+
+		if (before & ~after & PLACE_BIT(place))
+			disk->dropped_ms = engine->now_ms;
+		if (after & ~before & PLACE_BIT(place)) {
+			disk->returned_ms = engine->now_ms;
+			disk->retry_ms = 0;
+			disk->is_erasable = false;
 		}
+	}
 }
 
 void legs_describe_obstacle(const struct engine *engine, const struct legs_watch *watch,

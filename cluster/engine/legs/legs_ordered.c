@@ -17,18 +17,19 @@ static bool is_log_readable(const struct engine *engine, const struct legs_watch
 	return legs_log_fails_on(engine, watch->uuid, nodes) == 0;
 }
 
-static void follow_disks(struct engine *engine, struct legs_watch *watch, uint16_t before,
-			 bool was_in_memory)
+static uint16_t disks_in_use(const struct engine *engine, const struct legs_watch *watch)
 {
-	bool is_in_memory = legs_log_is_in_memory(engine, watch->uuid);
+	return legs_in_use(engine, watch) |
+	       (legs_log_is_in_memory(engine, watch->uuid) ? 0 : LEGS_LOG_BIT);
+}
 
-	legs_disks_returned(engine, watch, legs_in_use(engine, watch) & (uint16_t)~before);
-	if (was_in_memory && !is_in_memory)
-		legs_disks_returned(engine, watch, LEGS_LOG_BIT);
-	if (!was_in_memory && is_in_memory && is_log_readable(engine, watch)) {
+static void follow_disks(struct engine *engine, struct legs_watch *watch, uint16_t before)
+{
+	uint16_t after = disks_in_use(engine, watch);
+
+	legs_disks_changed(engine, watch, before, after);
+	if (before & ~after & LEGS_LOG_BIT && is_log_readable(engine, watch))
 		legs_disks_refuse_writes(engine, watch, LEGS_LOG_BIT);
-		legs_restart_return_delay(engine, watch);
-	}
 	legs_spares_changed(engine, watch);
 }
 
@@ -64,8 +65,7 @@ static bool take_change(struct engine *engine, const char *uuid, const struct le
 static void hear_change(struct engine *engine, struct legs_watch *watch,
 			const struct legs_entry *entry)
 {
-	uint16_t before = legs_in_use(engine, watch);
-	bool was_in_memory = legs_log_is_in_memory(engine, watch->uuid);
+	uint16_t before = disks_in_use(engine, watch);
 
 	legs_spares_set_taking(watch, false);
 	legs_proposal_ordered(watch);
@@ -75,8 +75,8 @@ static void hear_change(struct engine *engine, struct legs_watch *watch,
 	if (PLANTED(COUNT_TWICE) && membership_is_server(engine->membership))
 		legs_apply(engine, watch->uuid,
 			   &(struct record_op){.kind = RECORD_NEXT_EPOCH, .change = entry});
-	legs_report_dropped(engine, watch, before, true);
-	follow_disks(engine, watch, before, was_in_memory);
+	legs_report_dropped(engine, watch, LEGS_PLACES(before), true);
+	follow_disks(engine, watch, before);
 	legs_set_needs_epoch(watch, false);
 	legs_end_alarm(watch);
 	/* A later server may not have the views that it needs to take the leg back. */

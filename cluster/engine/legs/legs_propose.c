@@ -350,6 +350,8 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		.views = views.list,
 		.view_count = views.count,
 	};
+	for (uint8_t place = 0; place < DISK_PLACES; place++)
+		question.dropped_ms[place] = watch->disks[place].dropped_ms;
 	reason = legs_decide(&question, &change);
 	if (only_drops && reason != LEGS_DROP)
 		return;

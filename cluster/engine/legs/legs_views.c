@@ -320,12 +320,6 @@ void legs_end_alarm(struct legs_watch *watch)
 	watch->views.alarm_ms = LEGS_NEVER;
 }
 
-void legs_restart_return_delay(const struct engine *engine, struct legs_watch *watch)
-{
-	for (size_t i = 0; i < watch->views.count; i++)
-		watch->views.heard[i].view.good_ms = engine->now_ms;
-}
-
 void legs_forget_views(struct legs_watch *watch, bool of_table)
 {
 	watch->views.count = 0;

@@ -250,12 +250,8 @@ static void stop(struct world *world, const struct accident *accident)
 		    !story_device(world, 1) && !story_device(world, 2) && !story_device(world, 3));
 	story_run_ms(world, 3000);
 	story_expect(world, !is_in_use(world, accident->leg), "the leg is dropped all the same");
-	/* Nodes on which the leg has always worked take it back at once, as long as only they use the mirror. */
-	admin_create(world->nodes[WRITER], 0);
-	STORY_AWAIT(world, story_is_running(world, WRITER));
 	for (uint32_t id = 1; id <= NODES; id++)
-		if (id != WRITER)
-			admin_create(world->nodes[id], 0);
+		admin_create(world->nodes[id], 0);
 	story_expect_writes(world);
 }
 
