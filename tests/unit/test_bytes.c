@@ -190,6 +190,21 @@ static void the_hash_is_fnv_1a(void **state)
 		    0x85944171f73967e8ULL);
 }
 
+static void runs_of_zeros_hash_like_single_bytes(void **state)
+{
+	(void)state;
+	for (size_t other = 0; other < 27; other++) {
+		uint8_t bytes[27] = {0};
+		uint64_t hash = BYTES_HASH_START;
+
+		bytes[other] = 0x80;
+		for (size_t i = 0; i < sizeof(bytes); i++) {
+			hash = bytes_hash(hash, &bytes[i], 1);
+			assert_int_equal(bytes_hash(BYTES_HASH_START, bytes, i + 1), hash);
+		}
+	}
+}
+
 static void new_memory_is_zero_and_copies_are_equal(void **state)
 {
 	static const uint8_t zero[64];
@@ -223,6 +238,7 @@ int main(void)
 		cmocka_unit_test(a_number_can_be_set_later),
 		cmocka_unit_test(putting_nothing_changes_nothing),
 		cmocka_unit_test(the_hash_is_fnv_1a),
+		cmocka_unit_test(runs_of_zeros_hash_like_single_bytes),
 		cmocka_unit_test(new_memory_is_zero_and_copies_are_equal),
 	};
 
