@@ -392,10 +392,12 @@ static bool is_due(const struct engine *engine, const struct mirror *mirror)
 
 	if (!table || table->state != INSTANCE_ACTIVE)
 		return false;
+	if (written_ms < WRITTEN_MS)
+		written_ms = WRITTEN_MS;
+	if (!has_passed(engine, begun_ms, written_ms < IDLE_MS ? written_ms : IDLE_MS))
+		return false;
 	if (has_passed(engine, begun_ms, IDLE_MS))
 		return true;
-	if (!has_passed(engine, begun_ms, written_ms > WRITTEN_MS ? written_ms : WRITTEN_MS))
-		return false;
 	own = node_own_part(engine, mirror->uuid);
 	return own && !(regionset_is_empty(own->marked) && regionset_is_empty(own->working));
 }
