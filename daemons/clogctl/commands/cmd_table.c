@@ -10,6 +10,7 @@
 #include "daemons/clogctl/start/table_start.h"
 #include "daemons/clogctl/tables/table_doubts.h"
 #include "daemons/clogctl/tables/table_line.h"
+#include "daemons/shared/dm/mirror_line.h"
 #include "daemons/shared/paths.h"
 
 #define REASON_SIZE 512
@@ -90,8 +91,8 @@ static int set_sync(const struct command *command, enum log_sync sync,
 static int set_kernel_log(const struct command *command, const char *name,
 			  struct table_request *request)
 {
-	request->keeps_marks = strcmp(name, "clogd") == 0;
-	if (request->keeps_marks || strcmp(name, "userspace") == 0)
+	request->keeps_marks = strcmp(name, MIRROR_LOG_OF_MODULE) == 0;
+	if (request->keeps_marks || strcmp(name, MIRROR_LOG_OF_KERNEL) == 0)
 		return 0;
 	return command_fail(command, "--kernel-log: '%s' is neither clogd nor userspace", name);
 }

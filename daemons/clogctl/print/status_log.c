@@ -10,6 +10,7 @@
 #include "daemons/clogctl/print/status_table.h"
 #include "daemons/clogctl/print/text.h"
 #include "daemons/clogctl/print/trouble.h"
+#include "daemons/shared/dm/mirror_line.h"
 
 #define LINE_SIZE 1024
 #define INDENT    16 /* of what is said of a subject */
@@ -392,7 +393,7 @@ void status_print_log(const struct status *status, const struct log_status *log,
 	print_sync(log, &page);
 	print_disks(log, &page);
 	print_log_device(log, &page);
-	if (strcmp(log->kernel_log, "clogd") == 0)
+	if (strcmp(log->kernel_log, MIRROR_LOG_OF_MODULE) == 0)
 		print_subject(&page, "kernel", "uses the module dm-log-clogd: fewer requests");
 	else if (log->is_module_advised)
 		print_subject(&page, "kernel",

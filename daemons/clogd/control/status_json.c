@@ -9,6 +9,7 @@
 #include "daemons/clogd/control/json_add.h"
 #include "daemons/clogd/devices/hazards.h"
 #include "daemons/shared/client/status_aliases.h"
+#include "daemons/shared/dm/mirror_line.h"
 #include "daemons/shared/start/labelled_expected.h"
 
 /* As a string: a JSON number would lose bits in most readers. */
@@ -434,7 +435,7 @@ static void add_log(void *context, const struct engine_log_status *log)
 	json_add_string(object, "type", log->regions ? log_type_name(log->type) : "");
 	json_add_string(object, "kernel_log", kernel_log);
 	json_add_bool(object, "module_advised",
-		      log->would_gain_by_module && strcmp(kernel_log, "userspace") == 0);
+		      log->would_gain_by_module && strcmp(kernel_log, MIRROR_LOG_OF_KERNEL) == 0);
 	json_add_string(object, "reads", log->spreads_reads ? "spread" : "first");
 	add_state(object, log, device);
 	json_add_bool(object, "writes_wait", log->writes_wait);

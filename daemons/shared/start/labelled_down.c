@@ -151,10 +151,12 @@ static int stop_matching(struct reporter reporter, const struct labelled_list *l
 /* A mirror that is left out of the list would stay up unnoticed. */
 static void recall_patiently(struct labelled_list *list)
 {
-	uint64_t until_ms = clock_now_ms() + RECALL_MS;
+	uint64_t until_ms;
 
 	activity_begin("read " PROCESS_RUN_DIR);
 	labelled_list_recall(list);
+	/* From now on, so that a slow first read gets a second try too. */
+	until_ms = clock_now_ms() + RECALL_MS;
 	while (!list->is_whole && clock_pause_before(until_ms)) {
 		labelled_list_free(list);
 		labelled_list_recall(list);

@@ -18,8 +18,6 @@
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/start/labelled_expected.h"
 
-#define AGAIN_MS 300
-
 struct configuration {
 	cmap_handle_t cmap;
 	bool has_failed;
@@ -142,18 +140,18 @@ int labelled_await_daemon(struct reporter reporter, struct labelled_node *node)
 			return reporter_no_daemon(reporter, error);
 		if (is_ready)
 			break;
-		if (clock_now_ms() >= until_ms && unfenced)
+		if (clock_pause_before(until_ms))
+			continue;
+		if (unfenced)
 			return reporter_fail(
 				reporter,
 				"node %" PRIu64 " is missing, and may be running the mirrors by "
 				"itself: start that node, or make sure that it is off and run "
 				"'clogctl fenced %" PRIu64 "'",
 				unfenced, unfenced);
-		if (clock_now_ms() >= until_ms)
-			return reporter_fail(reporter,
-					     "clogd has no quorum, or has not joined the cluster: "
-					     "start Corosync and clogd on more nodes");
-		clock_pause_ms(AGAIN_MS);
+		return reporter_fail(reporter,
+				     "clogd has no quorum, or has not joined the cluster: "
+				     "start Corosync and clogd on more nodes");
 	}
 	activity_begin("read Corosync's configuration");
 	/* A start writes the cluster's name into the labels, and other nodes would take the mirror for a stranger's. */
