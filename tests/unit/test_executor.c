@@ -145,7 +145,7 @@ static struct executor starter(const struct mirror_line *line, uint8_t readable_
 
 	executor.observed.readable_legs = readable_legs;
 	executor.observed.reserved_sectors = mirror_line_reserved_sectors(line);
-	executor.observed.redefined_sectors = SECTORS;
+	executor.observed.agreed_sectors = SECTORS;
 	executor.wanted.goal = STACK_GOAL_START;
 	return executor;
 }

@@ -214,7 +214,7 @@ static void a_node_that_has_missed_a_vote_gets_the_new_disk_and_size(void **stat
 	assert_int_equal(describe_first_table(), 0);
 	assert_full_table("userspace 7 " UUID " clustered-disk 253:9 " WORDS
 			  " devices:3 2 253:1 0 253:5 0 1 handle_errors");
-	assert_int_equal(mirror.redefined_sectors, 2 * SECTORS);
+	assert_int_equal(mirror.agreed_sectors, 2 * SECTORS);
 	assert_int_equal(mirror.place_of_leg[0], -1);
 	assert_int_equal(mirror.place_of_leg[1], 0);
 	assert_int_equal(mirror.unusable, 0);

@@ -28,7 +28,7 @@ static const struct legs_layout without_log = {9, .count = 2, .complete = 2, .pl
 #define DEVICE(...)     {.exists = true, __VA_ARGS__}
 #define STOPPED(...)    {.exists = true, .suspended = true, __VA_ARGS__}
 #define LABELLED(id, reads) .devices = {DEVICE(.live = DELAY), DEVICE(.live = reads), DEVICE(.live = MIRROR(id))}
-#define GROWN           .redefined_sectors = 2ULL * LENGTH
+#define GROWN           .agreed_sectors = 2ULL * LENGTH
 #define LOWER(id)       DEVICE(.live = LINEAR), DEVICE(.live = MIRROR(id))
 /* Loaded and suspended for the layout `resyncing`. */
 #define LOWER_PREPARED  STOPPED(.live = LINEAR, .loaded = LINEAR), STOPPED(.live = MIRROR(5), .loaded = MIRROR(7))
@@ -112,12 +112,12 @@ static const struct example {
 	 LOWER_STEPS, "resume write, resume read, load top, suspend top 20 s, clear top, busy", STACK_SUSPEND, -ETIMEDOUT},
 	{"our own table with a new spare is overwritten",
 	 {.devices = {STOPPED(.live = MIRROR(1), .loaded = MIRROR(2, .spares = 1))}, .is_changing = true,
-	  .redefined_sectors = LENGTH, .redefined_spares = 1}, &without_log, .first_half = "load top, barrier"},
+	  .agreed_sectors = LENGTH, .agreed_spares = 1}, &without_log, .first_half = "load top, barrier"},
 	{"our own table from before the mirror shrank is overwritten",
 	 {.devices = {STOPPED(.live = MIRROR(1), .loaded = LONGER)}, .is_changing = true, .changing_sectors = 2ULL * LENGTH},
 	 &without_log, .first_half = "load top, barrier"},
 	{"our own table from before the growth is overwritten",
-	 {.devices = {STOPPED(.live = MIRROR(1), .loaded = MIRROR(9))}, .is_changing = true, GROWN, .redefined_spares = 1},
+	 {.devices = {STOPPED(.live = MIRROR(1), .loaded = MIRROR(9))}, .is_changing = true, GROWN, .agreed_spares = 1},
 	 &whole, .first_half = "load top, barrier"},
 
 	{"labelled, in place", {LABELLED(1, READS(2)), .readable_legs = 2}, &whole, .first_half = "done"},
@@ -271,7 +271,7 @@ static void change_to(struct example *example, const struct legs_layout *layout)
 }
 
 static void interrupt_and_change(const struct legs_layout *from, const struct legs_layout *first,
-				 const struct legs_layout *second, uint64_t redefined_sectors)
+				 const struct legs_layout *second, uint64_t agreed_sectors)
 {
 	static const struct example labelled = {
 		.observed = {
@@ -287,7 +287,7 @@ static void interrupt_and_change(const struct legs_layout *from, const struct le
 
 		change_to(&example, from);
 		aim_at(&example, first);
-		example.observed.redefined_sectors = redefined_sectors;
+		example.observed.agreed_sectors = agreed_sectors;
 		(void)run(&example, STACK_BARRIER_CLOSED, steps, trace);
 		if (steps >= STEPS_MAX)
 			(void)run(&example, STACK_BARRIER_OPEN, steps - STEPS_MAX, trace);
@@ -339,7 +339,7 @@ static void a_short_table_has_the_wrong_form(void **state)
 
 	(void)state;
 	assert_true(stack_has_wanted_form(&wanted, &observed));
-	observed.redefined_sectors = 2 * LENGTH;
+	observed.agreed_sectors = 2 * LENGTH;
 	wanted = stack_wanted(&whole, &observed);
 	assert_false(stack_has_wanted_form(&wanted, &observed));
 }

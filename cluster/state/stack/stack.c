@@ -100,7 +100,7 @@ static uint64_t wanted_length(const struct stack_observed *observed)
 	uint64_t mirror = mirror_device(observed)->live.length_sectors;
 	uint64_t length = top > mirror ? top : mirror;
 
-	return length > observed->redefined_sectors ? length : observed->redefined_sectors;
+	return length > observed->agreed_sectors ? length : observed->agreed_sectors;
 }
 
 static bool is_top_short(const struct stack_observed *observed)
@@ -110,8 +110,8 @@ static bool is_top_short(const struct stack_observed *observed)
 
 static uint8_t wanted_spares(const struct stack_observed *observed)
 {
-	return observed->redefined_sectors ? observed->redefined_spares
-					   : mirror_device(observed)->live.spares;
+	return observed->agreed_sectors ? observed->agreed_spares
+					: mirror_device(observed)->live.spares;
 }
 
 static struct stack_table table_of(const struct stack_observed *observed, enum stack_target target)

@@ -79,9 +79,9 @@ struct stack_observed {
 	uint8_t read_position; /* of the leg that this node is to read; below `readable_legs`, or 0 */
 	bool is_layout_unused; /* of a labelled mirror: it was only decided on, and may be withdrawn */
 	uint64_t reserved_sectors; /* the top device of the split mirror is shorter by so much */
-	/* What the last redefinition has given the mirror, which its live table may not have yet. All zero: there was none. */
-	uint64_t redefined_sectors;
-	uint8_t redefined_spares;
+	/* What the nodes have agreed on, which the live table may not have yet. All zero: the live table tells. */
+	uint64_t agreed_sectors;
+	uint8_t agreed_spares;
 	/* Set by stack_advance(). */
 	bool has_begun; /* with another device than the read device */
 	bool top_timed_out;
@@ -91,7 +91,7 @@ struct stack_observed {
 enum stack_goal {
 	STACK_GOAL_LEGS, /* stack_wanted() */
 	/*
-	 * From no device to a split mirror, whose mirror target has `redefined_sectors`. The lower devices run at the barrier, and the top
+	 * From no device to a split mirror, whose mirror target has `agreed_sectors`. The lower devices run at the barrier, and the top
 	 * device behind it.
 	 */
 	STACK_GOAL_START,

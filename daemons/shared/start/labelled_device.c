@@ -231,7 +231,7 @@ int labelled_device_create(const char *name, const struct labelled_start *start)
 	mirror_line_put_first(&line, start->first_leg < line.leg_count ? start->first_leg : 0);
 	line.is_nosync = start->is_nosync;
 	executor.observed.reserved_sectors = mirror_line_reserved_sectors(&line);
-	executor.observed.redefined_sectors = start->disks.list.shape.size_sectors;
+	executor.observed.agreed_sectors = start->disks.list.shape.size_sectors;
 	/* Somebody may have removed only the top device. */
 	error = remove_stack(&names);
 	if (!error)

@@ -99,7 +99,7 @@ static struct stack_observed observe(const struct command *command,
 		.is_changing = device->has_new_legs,
 		.changing_sectors = device->has_new_legs ? device->new_legs_length : 0,
 		.configured_id = definition->devices_id,
-		.redefined_sectors = legs_look_agreed_size(device->live, definition),
+		.agreed_sectors = legs_look_agreed_size(device->live, definition),
 		.unusable = devices.unusable};
 	struct stack_device *top = &observed.devices[STACK_TOP];
 	struct stack_device *mirror = &observed.devices[role_of(device->live)];

@@ -71,7 +71,7 @@ int from_record_describe(const struct legs_request *request, struct legs_mirror 
 		return error;
 	record_line_make(&settings, disks, &mirror->configured);
 	find_live_places(mirror);
-	mirror->redefined_sectors = list.shape.size_sectors;
+	mirror->agreed_sectors = list.shape.size_sectors;
 	if (disks->list.shape.size_sectors < mirror->table.length_sectors)
 		disks->list.shape.size_sectors = mirror->table.length_sectors;
 	mirror->unusable = disks->list.absent;

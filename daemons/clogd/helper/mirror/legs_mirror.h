@@ -37,7 +37,7 @@ struct legs_mirror {
 	struct mirror_line configured;
 	struct disk_devices disks; /* those that this node would use now */
 	/* The size that the nodes have agreed on; 0: that of the live table. */
-	uint64_t redefined_sectors;
+	uint64_t agreed_sectors;
 	/* Masks of places, with LEGS_LOG_PLACE. */
 	uint16_t unusable;    /* the disk is absent or foreign, or the place is misdirected */
 	uint16_t live_places; /* the live table has a device for them */

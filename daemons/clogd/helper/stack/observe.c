@@ -91,8 +91,8 @@ int observe_stack(const struct legs_request *request, const struct legs_mirror *
 	};
 	/* A reload keeps the table as it is. */
 	if (request->has_layout) {
-		observed->redefined_sectors = mirror->redefined_sectors;
-		observed->redefined_spares = (uint8_t)mirror->configured.spare_count;
+		observed->agreed_sectors = mirror->agreed_sectors;
+		observed->agreed_spares = (uint8_t)mirror->configured.spare_count;
 	}
 	for (enum stack_role role = STACK_TOP; !error && role < STACK_ROLES; role++)
 		error = observe_device(request, mirror, role, &observed->devices[role]);
@@ -110,7 +110,7 @@ bool observe_has_wrong_form(const struct legs_request *request, const struct leg
 		return false;
 	if (mirror->kind != MIRROR_LABELLED)
 		return (mirror->is_split && !legs_is_split(&request->layout)) ||
-		       mirror->table.length_sectors < mirror->redefined_sectors;
+		       mirror->table.length_sectors < mirror->agreed_sectors;
 	if (observe_stack(request, mirror, &observed))
 		return false;
 	wanted = stack_wanted(&request->layout, &observed);

@@ -42,12 +42,12 @@ static void follow_redefinition(const struct legs_request *request, struct legs_
 	const char *uuid = request->uuid;
 	struct next_table next;
 
-	mirror->redefined_sectors = 0;
+	mirror->agreed_sectors = 0;
 	mirror->has_former_log = false;
 	if (!next_table_load(uuid, mirror->configured.devices_id, &next))
 		return;
-	mirror->redefined_sectors = next_table_wanted_sectors(uuid, &request->record.disks, &next,
-							      mirror->table.length_sectors);
+	mirror->agreed_sectors = next_table_wanted_sectors(uuid, &request->record.disks, &next,
+							   mirror->table.length_sectors);
 	mirror->has_former_log = next.base_id != next.devices_id &&
 				 mirror->live.devices_id == next.base_live_id &&
 				 next.sources[LEGS_LOG_PLACE] != LEGS_LOG_PLACE;
@@ -58,7 +58,7 @@ static void follow_redefinition(const struct legs_request *request, struct legs_
 static void follow_growth(const struct mirror_shape *shape, struct legs_mirror *mirror)
 {
 	if (mirror->kind == MIRROR_LABELLED && shape->devices_id == mirror->configured.devices_id)
-		mirror->redefined_sectors = shape->size_sectors;
+		mirror->agreed_sectors = shape->size_sectors;
 }
 
 /* The administrator's table is saved while it is live, because clogd's own tables name only the legs in use. */
@@ -84,8 +84,8 @@ static int find_configured(const struct legs_request *request, struct legs_mirro
 	follow_redefinition(request, mirror);
 	follow_growth(&request->record.disks.shape, mirror);
 	choose_disks(&DISK_ROOTS, request, mirror);
-	if (mirror->disks.list.shape.size_sectors < mirror->redefined_sectors)
-		mirror->disks.list.shape.size_sectors = mirror->redefined_sectors;
+	if (mirror->disks.list.shape.size_sectors < mirror->agreed_sectors)
+		mirror->disks.list.shape.size_sectors = mirror->agreed_sectors;
 	return 0;
 }
 
