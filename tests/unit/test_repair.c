@@ -120,12 +120,12 @@ static void an_incomplete_leg_is_no_source(void **state)
 	assert_int_equal(disks.data[2][SECTORS - 1], 'a');
 }
 
-static void complete_legs_agree_on_a_sector_that_none_can_read(void **state)
+static void legs_may_differ_in_a_sector_that_none_can_read(void **state)
 {
 	(void)state;
 	for (int leg = 0; leg < LEGS; leg++)
 		disks.defects[leg][7] = BAD_UNTIL_WRITTEN;
-	assert_true(run(LEGS, 1, true).is_in_sync);
+	assert_false(run(LEGS, 1, true).is_in_sync);
 	assert_int_equal(disks.defects[0][7], BAD_UNTIL_WRITTEN);
 }
 
@@ -173,7 +173,7 @@ int main(void)
 		TEST(each_sector_comes_from_the_first_leg_that_reads_it),
 		TEST(a_large_bad_sector_costs_three_failed_reads),
 		TEST(an_incomplete_leg_is_no_source),
-		TEST(complete_legs_agree_on_a_sector_that_none_can_read),
+		TEST(legs_may_differ_in_a_sector_that_none_can_read),
 		TEST(only_a_complete_leg_may_keep_a_sector_that_cannot_be_written),
 		TEST(a_leg_that_fails_as_a_whole_or_for_a_moment_is_not_overwritten),
 		TEST(a_search_writes_nothing),

@@ -36,6 +36,7 @@ struct recovery *recovery_new(void)
 	recovery->copied = regionset_new();
 	recovery->reported = regionset_new();
 	recovery->failed = regionset_new();
+	recovery->lost = regionset_new();
 	recovery->inherited = regionset_new();
 	recovery->want_sent = regionset_new();
 	recovery->source.checking = regionset_new();
@@ -49,6 +50,7 @@ void recovery_free(struct recovery *recovery)
 	regionset_free(recovery->copied);
 	regionset_free(recovery->reported);
 	regionset_free(recovery->failed);
+	regionset_free(recovery->lost);
 	regionset_free(recovery->inherited);
 	regionset_free(recovery->want_sent);
 	regionset_free(recovery->source.checking);
@@ -66,7 +68,8 @@ void recovery_adopt(struct locallog *log)
 	regionset_clear(log->recovery->want_sent);
 	regionset_clear(log->recovery->copied);
 	regionset_clear(log->recovery->reported);
-	regionset_clear(log->recovery->failed);
+	/* Each try at a lost sector ends with a new table, which must not be the reason for the next try. */
+	regionset_intersect(log->recovery->failed, log->recovery->lost);
 	regionset_clear(log->recovery->inherited);
 }
 

@@ -25,7 +25,8 @@ void recovery_count_failed(const struct engine *engine, struct locallog *log, ui
 {
 	struct recovery *recovery = log->recovery;
 	/* Those that failed before are copied, or there is another table. */
-	bool is_first = regionset_is_empty(log->active->one_leg);
+	bool is_first = !recovery->failed_pause_ms || (regionset_is_empty(log->active->one_leg) &&
+						       !regionset_contains(recovery->lost, region));
 	uint64_t pause = is_first ? PAUSE_MS : 2 * recovery->failed_pause_ms;
 
 	if (regionset_is_empty(recovery->failed)) {

@@ -22,7 +22,7 @@ struct repair_state {
 	uint32_t region;             /* of the last helper */
 	enum repair_verdict verdict; /* of that helper, until the waiting request has taken it */
 	bool is_examined;            /* no copy has failed since HELPER_EXAMINES began */
-	struct sector_range lost;    /* what that has found */
+	struct sector_range lost;    /* what the last helper has found */
 };
 
 /* recovery_source.c */
@@ -42,10 +42,12 @@ struct recovery {
 	struct regionset *copied;   /* to be reported */
 	struct regionset *reported; /* the report is on its way */
 	struct regionset *failed;   /* could not be copied: recovery_failed.c */
-	uint64_t failed_again_ms;   /* when they are tried again */
-	uint64_t failed_pause_ms;   /* the last time, until then */
-	bool failed_used;           /* this node's kernel has asked for one of them since */
-	uint64_t given;             /* the last one that the kernel was given */
+	struct regionset
+		*lost; /* out of sync, because no complete leg can read one of their sectors */
+	uint64_t failed_again_ms; /* when they are tried again */
+	uint64_t failed_pause_ms; /* the last time, until then */
+	bool failed_used;         /* this node's kernel has asked for one of them since */
+	uint64_t given;           /* the last one that the kernel was given */
 	/* Since when the kernel has been writing all regions that it is to copy; 0: it is not. */
 	uint64_t blocked_ms;
 	/* Handed out to an earlier daemon of this node. The kernel may be copying one of them. */
@@ -159,6 +161,8 @@ void recovery_retry_failed(const struct engine *engine, struct locallog *log);
 /* recovery_repair.c: regions with bad sectors */
 /* The kernel reports that the region is out of sync. Unless the verdict is pending, the request can be answered. */
 enum repair_verdict recovery_repair(struct engine *engine, struct locallog *log, uint32_t region);
+/* A region that is in sync again has no lost sector any more, whichever node has copied it. */
+void recovery_forget_healed(const struct engine *engine, struct locallog *log);
 /* Has the helper look for lost sectors in the first region that could not be copied, when that is due. */
 void recovery_examine_failed(struct engine *engine, struct locallog *log);
 

@@ -7,8 +7,8 @@
  * suspend waits, and the MARKs of other nodes wait because the region is still this node's (marks/copywait.h). If the daemon
  * dies, the kernel repeats that request to the next one, whose helper first waits for the earlier helper to end.
  *
- * A sector that no complete leg can read keeps a new leg from becoming complete. Each node has the helper look for that sector,
- * so that its status can name it.
+ * A sector that no complete leg can read keeps its region out of sync, and a new leg from becoming complete. For a new leg, each
+ * node has the helper look for that sector, so that its status can name it.
  */
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/node/node.h"
@@ -88,8 +88,7 @@ static void report_result(struct engine *engine, const struct locallog *log,
 			"leg could",
 			node_log_name(log->uuid), (unsigned long long)result->rescued_sectors,
 			result->rescued_sectors == 1 ? "" : "s", repair->region);
-	if (result->lost.count &&
-	    (result->is_in_sync || !repair->lost.count || result->lost.first != repair->lost.first))
+	if (result->lost.count && (!repair->lost.count || result->lost.first != repair->lost.first))
 		node_report(engine, REPORT_ERROR, "%s: no complete leg can read sector %llu",
 			    node_log_name(log->uuid), (unsigned long long)result->lost.first);
 }
@@ -102,9 +101,11 @@ void recovery_repaired(struct engine *engine, struct locallog *log,
 	if (repair->helper == HELPER_NONE)
 		return;
 	report_result(engine, log, result);
-	if (repair->helper == HELPER_EXAMINES)
+	if (repair->helper == HELPER_EXAMINES || result->lost.count)
 		repair->lost = result->lost;
-	else
+	if (repair->helper == HELPER_COPIES && result->lost.count)
+		regionset_add(log->recovery->lost, repair->region);
+	if (repair->helper != HELPER_EXAMINES)
 		repair->verdict = result->is_in_sync ? REPAIR_COPIED : REPAIR_FAILED;
 	repair->helper = HELPER_NONE;
 }
@@ -137,6 +138,14 @@ void recovery_examine_failed(struct engine *engine, struct locallog *log)
 	start_helper(engine, log, (uint32_t)region, HELPER_EXAMINES);
 }
 
+void recovery_forget_healed(const struct engine *engine, struct locallog *log)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	if (state && !regionset_is_empty(log->recovery->lost))
+		regionset_intersect(log->recovery->lost, state->unsynced);
+}
+
 void recovery_unsync_ordered(struct locallog *log)
 {
 	log->recovery->repair.is_examined = false;
@@ -146,10 +155,16 @@ struct sector_range recovery_lost_sectors(const struct engine *engine, const str
 {
 	const struct regionlog *state = locallog_state(engine, log);
 	struct sector_range lost = log->recovery->repair.lost;
+	uint64_t region;
 
 	/* After a partition the state may have no region size, until a node attaches to it. */
-	if (!lost.count || !state || !state->region_size_sectors ||
-	    first_failed(state) != lost.first / state->region_size_sectors)
+	if (!lost.count || !state || !state->region_size_sectors)
 		return (struct sector_range){0};
-	return lost;
+	region = lost.first / state->region_size_sectors;
+	if (!regionset_contains(state->unsynced, (uint32_t)region))
+		return (struct sector_range){0};
+	return region == first_failed(state) ||
+			       regionset_contains(log->recovery->lost, (uint32_t)region)
+		       ? lost
+		       : (struct sector_range){0};
 }

@@ -60,6 +60,7 @@ void recovery_tick(struct engine *engine, struct locallog *log)
 	recovery_end_turn(engine, log);
 	recovery_check_hint(engine, log);
 	recovery_follow_source(engine, log);
+	recovery_forget_healed(engine, log);
 	if (!may_copy(engine, log))
 		return;
 	recovery_retry_failed(engine, log);

@@ -107,8 +107,10 @@ struct repair_result repair_region(const struct repair_task *task, const struct 
 	while (rest.count > 0)
 		if (!copy_piece(&repair, take(&rest, REPAIR_PIECE_SECTORS)))
 			return repair.result;
-	/* Where a sector is lost, a leg that is being filled would return its former contents in place of an error. */
-	repair.result.is_in_sync =
-		task->may_write && (repair.result.lost.count == 0 || task->complete == legs->count);
+	/*
+	 * Where a sector is lost, a leg that is being filled would return its former contents in place of an error. Complete legs may
+	 * differ there too, and a weak sector may be readable again later.
+	 */
+	repair.result.is_in_sync = task->may_write && repair.result.lost.count == 0;
 	return repair.result;
 }

@@ -209,6 +209,33 @@ def sector_is_lost_on_both_old_disks(lab: Lab) -> None:
 
 
 @scenario(**NEEDS)
+def sector_is_lost_in_a_crash(lab: Lab) -> None:
+    """The legs may differ there, so the resync does not end. Both legs stay, writes go on, and the advice ends the resync."""
+    mirror = create(lab)
+    # Otherwise clogd reloads the table some seconds after the first resync, which ends the marks.
+    mirror.down()
+    mirror.up()
+    write = f"dd if=/dev/urandom of={mirror.path} bs=512 count=1 seek={LOST + BLOCK_SECTORS} oflag=direct 2>/dev/null"
+    spoil([lab[1]], dict.fromkeys(BAD, (LOST,)))
+    lab[2].start(f"while :; do {write}; done")
+    lab[2].run(write)
+    lab[2].power_off()
+    mirror.nodes = [lab[1]]
+    wait_until(lambda: f"no complete leg can read sector {LOST}" in lab[1].clogctl_run("status").out, "it is named", 90)
+    lab[1].run(f"for i in $(seq 100); do {write} || exit; sleep 0.1; done")
+    lab.note(lab[1].clogctl_run("status").out)
+    status = mirror.status(lab[1])
+    assert status["in_sync"] == status["regions"] - 1, status
+    assert not any("since" in leg for leg in status["legs"]), status
+    check = lab[1].clogctl_run("check")
+    assert check.status == 2, check
+    lab[1].run(re.search(r"'(dd [^']*)'", check.out).group(1))
+    wait_until(lambda: (status := mirror.status(lab[1]))["in_sync"] == status["regions"], "the resync has ended", 120)
+    assert "can read" not in lab[1].clogctl_run("status").out
+    assert verify(lab[1]).status == 0
+
+
+@scenario(**NEEDS)
 def other_leg_dies_during_a_replacement(lab: Lab) -> None:
     """The old leg stays, also over a restart, and the status says why. It leaves when the other one is back."""
     mirror = create(lab)

@@ -84,13 +84,18 @@ static void tell_second_of_two_old_disks_is_replaced(struct world *world)
 	replace_beside_writers(world, 1);
 }
 
+static void write_beside_bad_blocks(struct world *world, uint32_t node)
+{
+	story_start_endless_writer(world, node, REGION(3) + 1, 0);
+	story_start_endless_writer(world, node, REGION(9), 0);
+	story_start_endless_writer(world, node, REGION(20), 0);
+}
+
 static void tell_node_crashes_over_two_old_disks(struct world *world)
 {
 	story_start_fenced(world);
 	spoil_both_legs(world);
-	story_start_endless_writer(world, 3, REGION(3) + 1, 0);
-	story_start_endless_writer(world, 3, REGION(9), 0);
-	story_start_endless_writer(world, 3, REGION(20), 0);
+	write_beside_bad_blocks(world, 3);
 	story_run_ms(world, 1000);
 	node_power_off(world->nodes[3]);
 	STORY_AWAIT(world, !check_all_resynced(world));
@@ -153,17 +158,17 @@ static void tell_all_daemons_die_in_repair(struct world *world)
 	end_daemons_in_repair(world, true);
 }
 
-static bool do_all_name(struct world *world, uint32_t block)
+static uint32_t count_naming(struct world *world, uint32_t block)
 {
 	uint64_t sectors = world->mirrors[0]->settings.region_size_sectors / BLOCKS_PER_REGION;
+	uint32_t count = 0;
 
 	for (uint32_t id = 1; id <= NODES; id++) {
 		struct sector_range lost = status_of(world, id).lost_sectors;
 
-		if (lost.first != block * sectors || lost.count != sectors)
-			return false;
+		count += lost.first == block * sectors && lost.count == sectors;
 	}
-	return true;
+	return count;
 }
 
 static void tell_sector_is_lost_on_all_legs(struct world *world)
@@ -174,7 +179,7 @@ static void tell_sector_is_lost_on_all_legs(struct world *world)
 	spoil_both_legs(world);
 	story_legs(world)->unreadable[0][block] = story_legs(world)->unreadable[1][block] = true;
 	start_replacement(world, 0);
-	STORY_AWAIT(world, do_all_name(world, block));
+	STORY_AWAIT(world, count_naming(world, block) == NODES);
 	STORY_AWAIT(world, status_of(world, 1).in_sync == status_of(world, 1).regions - 1);
 	story_run_ms(world, 20000);
 	story_expect(world, has_disk(world, 0), "the new leg is not taken for complete");
@@ -186,6 +191,47 @@ static void tell_sector_is_lost_on_all_legs(struct world *world)
 	story_write(world, 3, block);
 	story_run_ms(world, 30000);
 	finish_replacement(world, 0);
+}
+
+/* Nobody knows whether the legs are equal in that sector, so the resync after the crash must not end. */
+static void tell_sector_is_lost_in_crash(struct world *world)
+{
+	const uint32_t block = REGION(5) + 1;
+	uint64_t tries;
+
+	story_start_fenced(world);
+	spoil_both_legs(world);
+	story_start_endless_writer(world, 3, block + 1, 0);
+	write_beside_bad_blocks(world, 3);
+	story_run_ms(world, 1000);
+	story_legs(world)->unreadable[0][block] = story_legs(world)->unreadable[1][block] = true;
+	story_reboot(world, 3);
+	STORY_AWAIT(world, count_naming(world, block) > 0);
+	STORY_AWAIT(world, status_of(world, 1).in_sync == status_of(world, 1).regions - 1);
+	story_run_ms(world, 300000);
+	tries = world->counts.of[COUNT_BAD_READS];
+	story_run_ms(world, 60000);
+	story_expect(world, world->counts.of[COUNT_BAD_READS] == tries, "tries have become rare");
+	story_expect(world, !check_all_resynced(world) && count_naming(world, block) > 0,
+		     "the region stays out of sync, and a node says why");
+	for (uint32_t leg = 0; leg < 2; leg++)
+		story_expect(world, !legs_have_given_up(story_legs(world), leg), "both legs stay");
+	expect_all_readable(world);
+	/* For some tries, because writes make them more frequent. The region must stay mirrored. */
+	for (uint32_t i = 0; i < 2000 && !world->failed; i++) {
+		struct story_io *write = story_start_write(world, i / 7 % NODES + 1, block + 1);
+
+		story_wait(write, 3000);
+		for (uint32_t leg = 0; leg < 2; leg++)
+			story_expect(world,
+				     story_legs(world)->content[leg][block + 1] == write->value,
+				     "each leg has the write");
+		story_run_ms(world, i % 5 * 40);
+	}
+	story_write(world, 3, block);
+	story_run_ms(world, 30000);
+	STORY_AWAIT(world, check_all_resynced(world) && count_naming(world, block) == 0);
+	run_converge(world);
 }
 
 static void note_old_leg(void *context, const struct engine_log_status *log)
@@ -260,6 +306,7 @@ const struct story sector_stories[] = {
 	STORY(all_daemons_die_in_repair, "not even if no daemon knows of that helper"),
 	STORY(sector_is_lost_on_all_legs,
 	      "all nodes name it, writes go on, and one to that sector ends the replacement"),
+	STORY(sector_is_lost_in_crash, "the same for the resync between complete legs"),
 	STORY(other_leg_dies_in_replacement, "the old leg stays until that one is back"),
 	STORY(old_leg_is_removed_too_late, "a removal that would leave one copy is refused"),
 };
