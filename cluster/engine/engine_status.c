@@ -190,7 +190,7 @@ struct lists {
 	char legs_reason[160];
 	char hang_reason[HANG_TEXT_SIZE];
 	char waiting_reason[ENGINE_REASON_SIZE];
-	char change_waits_for[256];
+	char change_waits_for[512];
 };
 
 static void add_lost(struct lists *lists, struct engine_log_status *status, uint32_t node)

@@ -67,6 +67,7 @@ static struct {
 	uint32_t unchanged;  /* a node whose table nobody changes */
 	bool busy;           /* somebody else is about all devices */
 	const char *cause;   /* of that; NULL: somebody else changes the device */
+	const char *step;    /* changes hang in that step; NULL: they do not */
 	int look_error;
 	unsigned int growth; /* regions that new tables have beyond REGIONS */
 	bool is_labelled;
@@ -102,7 +103,15 @@ static void port_change(void *context, const char *uuid, uint32_t configured_id,
 			const struct legs_layout *layout)
 {
 	(void)uuid;
-	queue(context, CHANGE, configured_id, layout, 0);
+	if (!lab.step)
+		queue(context, CHANGE, configured_id, layout, 0);
+}
+
+static const char *port_describe_change(void *context, const char *uuid)
+{
+	(void)context;
+	(void)uuid;
+	return lab.step;
 }
 
 static void port_use(void *context, const char *uuid, uint32_t configured_id,
@@ -163,6 +172,7 @@ static void add_ports(struct engine_ports *ports)
 	ports->look_at_legs = port_look;
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
+	ports->describe_change = port_describe_change;
 	ports->save = port_save;
 }
 
@@ -1257,6 +1267,21 @@ static void nobody_else_is_blamed_for_a_step_that_fails(void **state)
 	lab.busy = false;
 	wait_ms(2000);
 	assert_all_have(1, 0, false);
+	finish();
+}
+
+static void a_step_that_hangs_is_named_after_an_attempt_has_failed(void **state)
+{
+	(void)state;
+	start(DISK);
+	lab.busy = true;
+	lab.cause = "another process holds the lock";
+	fail_leg(1, 1);
+	wait_ms(3000);
+	lab.step = "clogd's helper to suspend m";
+	wait_ms(3000);
+	assert_true(change_waits_for(2, lab.cause));
+	assert_true(change_waits_for(2, lab.step));
 	finish();
 }
 
@@ -3771,6 +3796,7 @@ int main(void)
 		cmocka_unit_test(a_failure_with_former_legs_does_not_delay_the_next_table),
 		cmocka_unit_test(a_device_that_stays_busy_is_reported_once),
 		cmocka_unit_test(nobody_else_is_blamed_for_a_step_that_fails),
+		cmocka_unit_test(a_step_that_hangs_is_named_after_an_attempt_has_failed),
 		cmocka_unit_test(a_look_that_fails_is_named_and_repeated),
 		cmocka_unit_test(the_status_names_only_the_node_that_all_wait_for),
 		cmocka_unit_test(a_node_that_cannot_read_the_log_device_follows_without_it),

@@ -9,6 +9,7 @@
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/stack/reconciler_internal.h"
+#include "common/text_append.h"
 
 bool reconciler_has_next_table(const struct engine *engine, const char *uuid)
 {
@@ -117,18 +118,30 @@ static const char *cure_for_error(const struct engine *engine, const struct legs
 	return *watch->change.refusal ? "clogd to accept the next table" : NULL;
 }
 
-/* Its RESUME may wait for a node that has turned up since the helper was started. */
+/* NULL: nothing in particular. The helper's RESUME may wait for a node that has turned up since the helper was started. */
 static const char *describe_helper(const struct engine *engine, const char *uuid)
 {
 	enum legs_readers_kind readers = legs_find_readers(engine, uuid).kind;
-	const char *step = NULL;
 
 	if (readers != READERS_NONE)
 		return waits[readers == READERS_UNHEARD ? CHANGE_WAIT_UNHEARD
 							: CHANGE_WAIT_FENCING];
-	if (engine->ports.describe_change)
-		step = engine->ports.describe_change(engine->ports.context, uuid);
-	return step ? step : "device-mapper to change the table";
+	return engine->ports.describe_change
+		       ? engine->ports.describe_change(engine->ports.context, uuid)
+		       : NULL;
+}
+
+static void describe_error(const struct engine *engine, const struct legs_watch *watch, char *text,
+			   size_t size)
+{
+	const char *cure = cure_for_error(engine, watch);
+
+	if (cure)
+		(void)snprintf(text, size, "%s", cure);
+	else
+		(void)snprintf(text, size, "another attempt, as the last one failed: %s",
+			       *watch->change.cause ? watch->change.cause
+						    : strerror(-watch->change.error));
 }
 
 static bool is_changing(const struct legs_watch *watch)
@@ -171,19 +184,20 @@ bool reconciler_describe_wait(const struct engine *engine, const char *uuid, cha
 
 	if (!is_changing(watch))
 		return false;
-	if (watch->change.error)
-		wait = cure_for_error(engine, watch);
-	else if (legs_helper_is_running(watch))
-		wait = describe_helper(engine, uuid);
-	else
-		wait = waits[watch->change.waits_for];
+	wait = legs_helper_is_running(watch) ? describe_helper(engine, uuid) : NULL;
+	if (watch->change.error) {
+		describe_error(engine, watch, text, size);
+		/* The last error may be long over while this attempt hangs. */
+		if (wait)
+			text_append(text, size, "; the present attempt waits for %s", wait);
+		return true;
+	}
+	if (!wait)
+		wait = legs_helper_is_running(watch) ? "device-mapper to change the table"
+						     : waits[watch->change.waits_for];
 	if (wait)
 		(void)snprintf(text, size, "%s", wait);
-	else if (watch->change.error)
-		(void)snprintf(text, size, "another attempt, as the last one failed: %s",
-			       *watch->change.cause ? watch->change.cause
-						    : strerror(-watch->change.error));
-	return wait || watch->change.error;
+	return wait;
 }
 
 bool reconciler_describe_unreadable(const struct engine *engine, const char *uuid, char *text,
