@@ -144,6 +144,7 @@ static bool is_refused(struct engine *engine, struct instance *instance,
 	if (marks) {
 		instance->needs_table = true;
 		livetable_set_error(engine, request->uuid, true);
+		recovery_marks_refused(instance, request);
 	}
 	reply_error(engine, request, marks ? -EINVAL : 0);
 	return true;

@@ -108,6 +108,8 @@ static void it_reads_the_first_leg_only_and_can_be_suspended(void **state)
 			      0),
 		0);
 	assert_refused(harness, 1, LUID2);
+	/* The write is held. A read of its region that fails later must not go to another leg. */
+	assert_false(harness_in_sync(harness, 1, LUID2, 5));
 	harness_end(harness);
 }
 

@@ -509,6 +509,12 @@ void recovery_hold_write(struct engine *engine, struct instance *instance,
 	reply_pair(engine, request, waits, instance->hint);
 }
 
+void recovery_marks_refused(struct instance *instance, const struct ulog_request *request)
+{
+	for (uint32_t i = 0; i < request->region_count; i++)
+		regionset_remove(instance->told_clear, (uint32_t)request->regions[i]);
+}
+
 /* Raises the hint of a kernel that asks about `region`. True: the answer is to be ULOG_ASK_NO_MORE. */
 static bool spare_questions(const struct engine *engine, struct locallog *log,
 			    struct instance *instance, uint32_t region)

@@ -62,6 +62,8 @@ void recovery_answer_remote(struct engine *engine, struct locallog *log, struct 
 /* IS_REMOTE_RECOVERING of a table that is refused. */
 void recovery_hold_write(struct engine *engine, struct instance *instance,
 			 const struct ulog_request *request);
+/* The kernel holds these writes now. A read that fails there must not be repeated on another leg, which may lack data. */
+void recovery_marks_refused(struct instance *instance, const struct ulog_request *request);
 /*
  * Asked IN_SYNC: true when the answer is 0, and comes as soon as all other nodes leave the region
  * to this one.
