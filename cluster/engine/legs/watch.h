@@ -58,8 +58,7 @@ struct legs_views {
 struct legs_disk {
 	enum disk_obstacle obstacle; /* at the last look, if the disk would be overwritten */
 	bool is_erasable; /* an administrator has returned it, knowing of another program's signature */
-	uint64_t
-		dropped_ms; /* when it was last taken out of use; 0: not since this daemon started */
+	uint64_t dropped_ms;    /* when it was last taken out of use; 0: not known */
 	uint64_t returned_ms;   /* when it was put into use; 0: long ago, or it has failed since */
 	uint8_t failed_returns; /* in a row: it could be read, and writes failed at once */
 	bool was_refused;       /* the last time, the kernel did not even take a table with it */

@@ -156,15 +156,15 @@ struct sector_range recovery_lost_sectors(const struct engine *engine, const str
 	const struct regionlog *state = locallog_state(engine, log);
 	struct sector_range lost = log->recovery->repair.lost;
 	uint64_t region;
+	bool is_current;
 
 	/* After a partition the state may have no region size, until a node attaches to it. */
 	if (!lost.count || !state || !state->region_size_sectors)
 		return (struct sector_range){0};
 	region = lost.first / state->region_size_sectors;
-	if (!regionset_contains(state->unsynced, (uint32_t)region))
-		return (struct sector_range){0};
-	return region == first_failed(state) ||
-			       regionset_contains(log->recovery->lost, (uint32_t)region)
+	is_current = region == first_failed(state) ||
+		     regionset_contains(log->recovery->lost, (uint32_t)region);
+	return is_current && regionset_contains(state->unsynced, (uint32_t)region)
 		       ? lost
 		       : (struct sector_range){0};
 }
