@@ -5,10 +5,8 @@
  * protocol with the same daemon, and spares it the questions whose answers are
  * known (mark_cache.h).
  */
-#include <linux/connector.h>
 #include <linux/device-mapper.h>
 #include <linux/dm-dirty-log.h>
-#include <linux/dm-log-userspace.h>
 #include <linux/jiffies.h>
 #include <linux/module.h>
 #include <linux/sched.h>
@@ -18,11 +16,9 @@
 #include <linux/workqueue.h>
 
 #include "mark_cache.h"
+#include "unanswered.h"
 
 #define DM_MSG_PREFIX "dirty region log clogd"
-
-/* Of the bits that the protocol reserves: the daemon does not answer. */
-#define REQUEST_UNANSWERED 0x100
 
 #define ASKED_TYPE "userspace"
 #define OWN_TYPE   "clogd"
@@ -31,12 +27,10 @@ struct clogd_log {
 	struct dm_dirty_log *asked;
 	struct delayed_work tidy;
 	region_t region_count;
-	char uuid[DM_UUID_LEN];
 	/* For all below. Nothing that holds it waits. */
 	spinlock_t lock;
 	struct mark_cache cache;
-	u8 message[sizeof(struct cn_msg) + sizeof(struct dm_ulog_request) +
-		   MARK_CACHE_CLEARS_MAX * sizeof(u64)] __aligned(8);
+	struct unanswered clears;
 };
 
 static struct dm_dirty_log *asked(struct dm_dirty_log *log)
@@ -50,35 +44,13 @@ static u64 now_ms(void)
 	return ktime_to_ms(ktime_get_coarse_boottime());
 }
 
-/*
- * Not with the log below: its requests wait for a daemon, and a device must come
- * to its suspend without one. The lock makes sure that a later mark of the same
- * region is sent later.
- */
+/* The lock makes sure that a later mark of the same region is sent later. */
 static bool send_clears(void *context, const uint64_t *regions, unsigned int count)
 {
 	struct clogd_log *own = context;
-	struct cn_msg *message = (struct cn_msg *)own->message;
-	struct dm_ulog_request request = {
-		/* As userspace_ctr() makes it. */
-		.luid = (unsigned long)own->asked->context,
-		.version = DM_ULOG_REQUEST_VERSION,
-		.request_type = DM_ULOG_CLEAR_REGION | REQUEST_UNANSWERED,
-		.data_size = count * sizeof(*regions),
-	};
-	int error;
 
-	memcpy(request.uuid, own->uuid, sizeof(request.uuid));
-	memset(message, 0, sizeof(*message));
-	message->id.idx = CN_IDX_DM;
-	message->id.val = CN_VAL_DM_USERSPACE_LOG;
-	message->seq = request.seq;
-	message->len = sizeof(request) + request.data_size;
-	memcpy(message->data, &request, sizeof(request));
-	memcpy(message->data + sizeof(request), regions, request.data_size);
-	error = cn_netlink_send(message, 0, CN_IDX_DM, GFP_ATOMIC);
-	/* Without a daemon there is nobody to tell: the next one has the device suspended. */
-	return !error || error == -ESRCH;
+	BUILD_BUG_ON(MARK_CACHE_CLEARS_MAX > UNANSWERED_REGIONS_MAX);
+	return unanswered_clear(&own->clears, regions, count, GFP_ATOMIC);
 }
 
 static void tidy(struct work_struct *work)
@@ -123,8 +95,7 @@ static int clogd_ctr(struct dm_dirty_log *log, struct dm_target *ti, unsigned in
 		kvfree(own);
 		return -ENOMEM;
 	}
-	/* That log has checked its length. */
-	strscpy(own->uuid, argv[0], sizeof(own->uuid));
+	unanswered_init(&own->clears, own->asked, argv[0]);
 	spin_lock_init(&own->lock);
 	INIT_DELAYED_WORK(&own->tidy, tidy);
 	own->cache.clear = send_clears;
