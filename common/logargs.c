@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Length, type, device, region size, sync, block_on_error, labelled, reserve, devices, first, and spares. */
-#define WORDS_MAX  (10 + SPARES_MAX)
+#include "module/target/questions.h"
+
+/* Length, type, device, region size, sync, block_on_error, labelled, reserve, own_target, devices, first, and spares. */
+#define WORDS_MAX  (11 + SPARES_MAX)
 #define DEVICES    "devices:"
 #define FIRST      "first:"
 #define SPARE      "spare:"
@@ -136,11 +138,21 @@ static int parse_region_size(const struct word *word, struct logargs *args,
 			      "region size %llu is above the length of the mirror, %llu sectors",
 			      (unsigned long long)size, (unsigned long long)args->length_sectors);
 	args->region_size_sectors = (uint32_t)size;
-	args->region_count = args->length_sectors / size + (args->length_sectors % size != 0);
+	return 0;
+}
+
+static int count_regions(struct logargs *args, const struct reason *reason)
+{
+	uint64_t size = args->region_size_sectors;
+	uint64_t reserved = args->is_own_target && args->has_reserve;
+
+	args->region_count =
+		args->length_sectors / size + (args->length_sectors % size != 0) + reserved;
 	if (args->region_count > LOGARGS_REGIONS_MAX)
 		return refuse(reason,
 			      "%llu regions are more than %llu: choose a larger region size",
 			      (unsigned long long)args->region_count, LOGARGS_REGIONS_MAX);
+	args->length_sectors += reserved * size;
 	return 0;
 }
 
@@ -220,6 +232,8 @@ static int parse_option(const struct word *word, struct logargs *args, const str
 	}
 	if (word_is(word, LOGARGS_RESERVE))
 		return set_once(LOGARGS_RESERVE, &args->has_reserve, reason);
+	if (word_is(word, QUESTIONS_LOG_WORD))
+		return set_once(QUESTIONS_LOG_WORD, &args->is_own_target, reason);
 	if (begins_with(word, DEVICES))
 		return parse_devices(word, args, reason);
 	if (begins_with(word, FIRST))
@@ -263,7 +277,9 @@ static int parse_words(const struct word *words, size_t count, struct logargs *a
 	if (!error && args->spares && !args->devices_id)
 		return refuse(reason, "a spare is used only where the legs have a number: " DEVICES
 				      "NUMBER");
-	return error;
+	if (!error && args->is_own_target && args->kind != MIRROR_LABELLED)
+		return refuse(reason, "the target clogd is only for labelled mirrors");
+	return error ? error : count_regions(args, reason);
 }
 
 int logargs_parse(const char *string, struct logargs *args, char *reason_text, size_t reason_size)

@@ -3,7 +3,7 @@
  * The constructor string of a clustered log:
  *   <target length, sectors> clustered-disk DEVICE REGION_SIZE [WORD...]
  *   <target length, sectors> clustered-core REGION_SIZE [WORD...]
- * DEVICE is MAJOR:MINOR or a path. The WORDs are sync or nosync, block_on_error, labelled, reserve,
+ * DEVICE is MAJOR:MINOR or a path. The WORDs are sync or nosync, block_on_error, labelled, reserve, own_target,
  * devices:NUMBER, first:LEG and spare:MAJOR:MINOR, in any order; blanks separate them. The rules for the region size
  * are the kernel's (dm-log.c, _check_region_size): a power of two of sectors,
  * at least 2, not above the target length.
@@ -64,6 +64,11 @@ struct logargs {
 	uint8_t spares; /* devices that may take the place of a leg; in that order they come behind the legs */
 	enum mirror_kind kind;
 	bool has_reserve;
+	/*
+	 * The module's own target has this log, and not the kernel's mirror (docs/target.md). That target does not reach into the
+	 * reserve, so its string has a length without it. `length_sectors` has the reserve all the same.
+	 */
+	bool is_own_target;
 };
 
 /* 0, or -EINVAL with a sentence for the administrator in reason[]: what is wrong and what is allowed. */

@@ -132,6 +132,17 @@
 	BUG(SHARED_MAP, "shared-map", "all nodes write the same block of a write map")             \
 	BUG(NO_RING, "no-ring", "all records go into the same block of a label")                   \
 	BUG(READ_ANY_LEG, "read-any-leg", "a mirror starts with reads from legs that lack data")   \
+	BUG(TARGET_NO_LEASE, "target-no-lease", "the target uses its marks without quorum")        \
+	BUG(TARGET_OLD_MARKS, "target-old-marks", "or after the daemon has withdrawn them")        \
+	BUG(TARGET_WRITES_IN_COPY, "target-writes-in-copy", "it writes a region that it copies")   \
+	BUG(TARGET_COPIES_AT_ONCE, "target-copies-at-once", "or copies one that it writes")        \
+	BUG(TARGET_CLEARS_EARLY, "target-clears-early", "it ends a mark before the writes have")   \
+	BUG(TARGET_CLEARS_FAILED, "target-clears-failed", "or after a write has missed a leg")     \
+	BUG(TARGET_HIDES_FAILURE, "target-hides-failure", "it does not report such a write")       \
+	BUG(TARGET_KEEPS_REGIONS, "target-keeps-regions", "it clears a region of its extent")      \
+	BUG(TARGET_READS_ANY_LEG, "target-reads-any-leg",                                          \
+	    "it falls back on a leg that lacks data")                                              \
+	BUG(TARGET_READS_UNASKED, "target-reads-unasked", "it reads on after a suspend")           \
 	BUG(WATCH_BESIDE_SLOTS, "watch-beside-slots", "legs are compared while marks may come late")
 
 #define PLANTED_ENUM(name, option, effect) PLANTED_##name,

@@ -18,6 +18,7 @@
 #include "cluster/engine/recovery/recovery.h"
 #include "cluster/engine/tables/errors/synccount.h"
 #include "cluster/engine/tables/log/unmarked.h"
+#include "cluster/engine/tables/orders.h"
 #include "cluster/engine/tables/suspend.h"
 
 #define SEND_AGAIN_MS 5
@@ -72,7 +73,7 @@ bool deadline_log_may_rest(const struct engine *engine, const struct locallog *l
 	    log->pending || locallog_refused_table(log))
 		return false;
 	return marks_may_rest(log) && recovery_may_rest(log) && logdisk_may_rest(engine, log) &&
-	       unmarked_may_rest(log);
+	       unmarked_may_rest(log) && !orders_are_untold(engine, log);
 }
 
 uint64_t engine_deadline_ms(const struct engine *engine)

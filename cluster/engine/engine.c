@@ -45,6 +45,7 @@
 #include "cluster/engine/tables/errors/silentfailure.h"
 #include "cluster/engine/tables/errors/synccount.h"
 #include "cluster/engine/tables/log/unmarked.h"
+#include "cluster/engine/tables/orders.h"
 #include "cluster/engine/tables/othermirror.h"
 #include "cluster/engine/tables/outdated.h"
 #include "cluster/engine/tables/restart/carried.h"
@@ -740,6 +741,7 @@ static void tick_log(struct engine *engine, struct locallog *log)
 		activity_settle(engine, log);
 	logdisk_tell_written(engine, log);
 	silentfailure_follow(engine, log);
+	orders_follow(engine, log);
 	progress_table(engine, log);
 	log->resting = !trend_follow(engine, log) && deadline_log_may_rest(engine, log);
 }

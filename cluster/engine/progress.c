@@ -11,6 +11,7 @@
 #include "cluster/engine/stack/preference.h"
 #include "cluster/engine/tables/attach.h"
 #include "cluster/engine/tables/errors/logfailure.h"
+#include "cluster/engine/tables/orders.h"
 #include "cluster/engine/tables/resume.h"
 #include "cluster/engine/tables/suspend.h"
 
@@ -42,6 +43,7 @@ void progress_log(struct engine *engine, struct locallog *log)
 	logfailure_answer_unheld(engine, log);
 	unflushed_follow_resync(engine, log);
 	preference_follow(engine, log->uuid);
+	orders_follow(engine, log);
 	reports_follow(engine, log);
 }
 

@@ -19,6 +19,7 @@
 #include "cluster/engine/tables/errors/silentfailure.h"
 #include "cluster/engine/tables/errors/synccount.h"
 #include "cluster/engine/tables/log/unmarked.h"
+#include "cluster/engine/tables/orders.h"
 #include "cluster/engine/tables/rejoin.h"
 #include "cluster/engine/tables/restart/reconnect.h"
 #include "cluster/engine/tables/resume.h"
@@ -32,6 +33,8 @@ static void is_clean(struct engine *engine, struct locallog *log, struct instanc
 	uint64_t region = request->regions[0];
 	bool clean;
 
+	if (orders_answer(engine, log, instance, request))
+		return;
 	if (ulog_is_range(region)) {
 		reply_u64(engine, request, extents_lend(engine, log, instance, region));
 		return;
@@ -227,7 +230,7 @@ static bool only_a_live_table_asks(const struct ulog_request *request)
 	case ULOG_SET_REGION_SYNC:
 		return true;
 	default:
-		return ulog_has_marks(request);
+		return ulog_has_marks(request) || orders_are_asked(request);
 	}
 }
 

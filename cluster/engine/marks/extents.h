@@ -16,7 +16,8 @@ struct locallog;
 
 /*
  * Returns for how many ms after its last write the module may keep the range; 0: it is not lent. Each region of it counts
- * as held by the kernel until a CLEAR names that region, or a range with it.
+ * as held by the kernel until a CLEAR names that region, or a range with it. For the own target it replaces the marks of
+ * its regions, which that does not clear any more.
  */
 uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct instance *instance,
 		      uint64_t range);

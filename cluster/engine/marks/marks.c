@@ -54,6 +54,7 @@ void marks_free(struct marks *marks)
 
 static void forget_updates(struct locallog *log)
 {
+	log->marks->kernel_has_old_marks = true;
 	while (log->marks->updates)
 		updates_drop_first(log->marks);
 	regionset_clear(log->marks->unsettled);
@@ -118,6 +119,16 @@ void marks_stop_settling(struct locallog *log)
 {
 	log->marks->settling_stopped = true;
 	slot_forget(log);
+}
+
+bool marks_of_kernel_are_known(const struct locallog *log)
+{
+	return !log->marks->settling_stopped && !log->marks->kernel_has_old_marks;
+}
+
+void marks_kernel_begins_anew(struct locallog *log)
+{
+	log->marks->kernel_has_old_marks = false;
 }
 
 void marks_inherit(struct locallog *log, const struct regionset *regions)

@@ -27,6 +27,13 @@ void marks_end(struct engine *engine, struct locallog *log);
  */
 void marks_stop_settling(struct locallog *log);
 /*
+ * The kernel uses only marks that this daemon has answered since it last attached or rejoined. Other nodes may have given up
+ * earlier ones. That is known only after marks_kernel_begins_anew().
+ */
+bool marks_of_kernel_are_known(const struct locallog *log);
+/* The kernel lets no further write use the marks that it has. */
+void marks_kernel_begins_anew(struct locallog *log);
+/*
  * After a cut all that may have been written was sent again, with `ticket`: requests that waited for what was sent before
  * wait for that now.
  */

@@ -55,7 +55,8 @@ struct marks {
 	struct update **last_update;
 	struct unconfirmed unconfirmed;
 	struct receipts receipts;
-	bool settling_stopped; /* marks_stop_settling() */
+	bool settling_stopped;     /* marks_stop_settling() */
+	bool kernel_has_old_marks; /* see marks_of_kernel_are_known() */
 	struct slot slot;
 
 	/* retained.c: regions behind this one are resynced so late that their marks are kept; REGION_NONE: none are. */

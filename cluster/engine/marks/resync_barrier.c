@@ -26,6 +26,8 @@ static bool gives_way(const struct engine *engine, const struct locallog *log)
 {
 	const struct regionlog_node *own = locallog_own_node(engine, log);
 
+	if (log->active->args.is_own_target)
+		return true;
 	/* While it has regions to resync, no other node that writes copies any: recovery_yield.c. */
 	if (log->active->writes_beside_resync)
 		return own && regionset_is_empty(own->working);

@@ -119,6 +119,12 @@ struct instance {
 	/* It was told that no node copies these. IN_SYNC is 1 for them until their writes are marked, or left to the first leg. */
 	struct regionset *told_clear;
 
+	/* Only the module's own target gets orders: tables/orders.c. */
+	struct {
+		uint32_t orders;  /* the last answer */
+		uint64_t wake_ms; /* it is not woken for other orders before */
+	} target;
+
 	/* Its kernel writes these to one leg, unmarked, until the table is reloaded: oneleg.c. */
 	struct regionset *one_leg;
 

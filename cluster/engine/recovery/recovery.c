@@ -99,10 +99,11 @@ void recovery_hint_may_fall(struct locallog *log)
 	log->recovery->cycle_wanted = true;
 }
 
+/* The module's own target is never told "all", and has no hint. */
 void recovery_constructed(struct instance *instance, bool reconnects)
 {
-	instance->hint = reconnects ? instance->args.region_count : 0;
-	instance->was_in_sync = reconnects;
+	instance->was_in_sync = reconnects && !instance->args.is_own_target;
+	instance->hint = instance->was_in_sync ? instance->args.region_count : 0;
 }
 
 /* Long before the end is ordered its kernel may send the next RESUME, and be told "all" again. */

@@ -22,13 +22,17 @@ static int spread_place(const struct engine *engine, const char *uuid,
 	return entry->layout.places[rank % stack_readable_legs(entry)];
 }
 
-/* -1: none is preferred, or that disk has left the mirror. */
+/* -1: the administrator has chosen none, or that disk has left the mirror. */
+static int chosen_place(const struct mirror_record *record, const struct legs_watch *watch)
+{
+	return *watch->preference.id ? disk_set_place_of(&record->disks, watch->preference.id) : -1;
+}
+
+/* -1: none is preferred. */
 static int preferred_place(const struct engine *engine, const struct legs_watch *watch)
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
-	int place = record && *watch->preference.id
-			    ? disk_set_place_of(&record->disks, watch->preference.id)
-			    : -1;
+	int place = record ? chosen_place(record, watch) : -1;
 
 	return record && place < 0 && watch->preference.is_spread
 		       ? spread_place(engine, watch->uuid, &record->entry)
@@ -96,6 +100,20 @@ bool preference_is_spread(const struct engine *engine, const char *uuid)
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 
 	return watch && watch->preference.is_spread;
+}
+
+struct preferred_reads preference_reads(const struct engine *engine, const char *uuid)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+	struct preferred_reads reads = {.readable = stack_readable_legs(&record->entry)};
+	int place = watch ? preferred_place(engine, watch) : -1;
+
+	if (place < 0 || !may_read(engine, uuid, (uint8_t)place))
+		return reads;
+	reads.first = (uint8_t)stack_position_to_read(&record->entry, (uint8_t)place);
+	reads.are_spread = chosen_place(record, watch) < 0;
+	return reads;
 }
 
 void preference_describe(const struct engine *engine, const char *uuid,

@@ -9,6 +9,7 @@
 #define CLOGD_CLUSTER_PREFERENCE_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 #include "cluster/engine/node/ports.h"
 
@@ -22,6 +23,15 @@ bool preference_is_spread(const struct engine *engine, const char *uuid);
 /* Puts it into force or out of it; to be called when the mirror's state or record may have changed. */
 void preference_follow(struct engine *engine, const char *uuid);
 void preference_follow_all(struct engine *engine);
+
+/* How a table with the layout of the mirror's record is to be read. The mirror must have a record. */
+struct preferred_reads {
+	uint8_t readable; /* so many legs, from the first on */
+	uint8_t first;    /* the position of the one that is tried first */
+	bool are_spread;  /* a kernel that can do so reads them all */
+};
+struct preferred_reads preference_reads(const struct engine *engine, const char *uuid);
+
 /* Sets `is_preferred` and `is_read` of the preferred leg. */
 void preference_describe(const struct engine *engine, const char *uuid,
 			 struct engine_leg_status *legs, size_t count);

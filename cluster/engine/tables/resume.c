@@ -19,6 +19,7 @@
 #include "cluster/engine/tables/errors/silentfailure.h"
 #include "cluster/engine/tables/log/newtable.h"
 #include "cluster/engine/tables/log/tables_log.h"
+#include "cluster/engine/tables/orders.h"
 #include "cluster/engine/tables/othermirror.h"
 #include "cluster/engine/tables/outdated.h"
 #include "cluster/engine/tables/refusal.h"
@@ -263,6 +264,7 @@ static void become_active(struct engine *engine, struct locallog *log, struct in
 	instance->constructed_again = false;
 	instance->is_new = false;
 	silentfailure_resumed(engine, log, instance);
+	orders_resumed(engine, instance);
 	instance->unheard_until_ms = logfailure_unheard_until(engine, instance);
 	instance->was_resumed = true;
 	instance->suspending = false;

@@ -183,6 +183,12 @@ uint64_t suspend_deadline(const struct engine *engine, const struct locallog *lo
 	return since_ms + (engine->now_ms < since_ms + LATE_CLEARS_MS ? LATE_CLEARS_MS : FLUSH_MS);
 }
 
+/* The module's own target reports each write that has missed a leg, and leaves the end of its marks to the suspend. */
+static bool has_uncleared(const struct locallog *log, const struct instance *instance)
+{
+	return !instance->args.is_own_target && marks_any_uncleared(log, instance->one_leg);
+}
+
 /*
  * The legs are flushed before this is answered, as the kernel's own log does: who removes a mirror, or moves a leg of it,
  * takes the legs away behind the answer.
@@ -196,8 +202,7 @@ static bool has_come_to_rest(struct engine *engine, struct locallog *log,
 	if (tables->ending_ms == 0)
 		tables->ending_ms = engine->now_ms;
 	flushed = marks_flush_at_end(engine, log, tables->ending_ms);
-	if (marks_any_uncleared(log, instance->one_leg) &&
-	    engine->now_ms < tables->ending_ms + LATE_CLEARS_MS)
+	if (has_uncleared(log, instance) && engine->now_ms < tables->ending_ms + LATE_CLEARS_MS)
 		return false;
 	return flushed || engine->now_ms >= tables->ending_ms + FLUSH_MS;
 }
@@ -205,8 +210,9 @@ static bool has_come_to_rest(struct engine *engine, struct locallog *log,
 /* Its kernel goes on writing them to one leg when it resumes this table. */
 static void miss_uncleared(struct engine *engine, struct locallog *log, struct instance *instance)
 {
-	if (PLANTED(FORGET_UNCLEARED) || !marks_miss_uncleared(log, instance->one_leg))
+	if (PLANTED(FORGET_UNCLEARED) || !has_uncleared(log, instance))
 		return;
+	(void)marks_miss_uncleared(log, instance->one_leg);
 	silentfailure_noticed(engine, log, instance);
 	oneleg_keep(engine, log->uuid);
 }

@@ -13,6 +13,8 @@
  * to suspend: it may write to a few regions without a pause, or have met a failure. The same after a daemon's restart.
  * Then it may also be holding its writes for a mark that had failed (`log_failure` in dm-raid1.c), which looks the
  * same and ends only with another table.
+ *
+ * The module's own target has none of these troubles.
  */
 #ifndef CLOGD_CLUSTER_SILENTFAILURE_H
 #define CLOGD_CLUSTER_SILENTFAILURE_H

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The kernel as the host of the target's decisions (../host.h). Its files only lock, allocate and submit. */
+#ifndef CLOGD_MODULE_TARGET_LINUX_MIRROR_H
+#define CLOGD_MODULE_TARGET_LINUX_MIRROR_H
+
+#include <linux/bio.h>
+#include <linux/device-mapper.h>
+#include <linux/dm-dirty-log.h>
+#include <linux/dm-kcopyd.h>
+#include <linux/mempool.h>
+#include <linux/mutex.h>
+#include <linux/wait.h>
+#include <linux/workqueue.h>
+
+#include "../../unanswered.h"
+#include "../host.h"
+
+/* A write is cut into pieces of at most this size. Each mirror keeps the pages for one piece in reserve. */
+#define PIECE_SECTORS 512
+#define PIECE_PAGES   (PIECE_SECTORS / PAGE_SECTORS)
+
+struct mirror_leg {
+	struct dm_dev *device;
+	sector_t offset;
+};
+
+struct mirror_job {
+	struct delayed_work work;
+	struct mirror *mirror;
+};
+
+struct write_counts {
+	unsigned long begun[2], ended[2];
+};
+
+/* One table. */
+struct mirror {
+	struct dm_target *ti;
+	struct mirror_leg legs[TARGET_LEGS_MAX];
+	unsigned int region_shift; /* a region has 2 to this power sectors */
+	sector_t sectors;          /* of the log, which may have one more region than the device */
+	struct write_counts __percpu *counts;
+	struct target target;
+
+	spinlock_t lock ____cacheline_aligned; /* host_lock() */
+	unsigned long lock_flags;
+	wait_queue_head_t signal;
+	struct workqueue_struct *queue;
+	struct mirror_job jobs[TARGET_JOBS];
+	struct dm_dirty_log *log;
+	struct unanswered clears;
+	struct dm_kcopyd_client *copier;
+	char *words; /* of the table */
+
+	mempool_t pages ____cacheline_aligned;
+	struct mutex pages_lock; /* for those who wait for the reserve */
+};
+
+/* Device-mapper allocates it with each bio, so no I/O needs other memory than pages. */
+struct mirror_io {
+	struct target_io io;
+	struct mirror *mirror;
+	struct bio *bio;
+	/* A read that is to be repeated has changed these in its bio. */
+	struct bvec_iter iter;
+	unsigned short flags;
+	bool has_ended; /* the target has no further use for the result */
+	blk_status_t error;
+
+	atomic_t pending_legs;
+	unsigned long failed_legs;
+	struct work_struct zeroing;
+	unsigned int page_count;
+	struct bio_vec pages[PIECE_PAGES];
+	/* A bio for each leg follows. */
+};
+
+static inline struct mirror *mirror_of(struct target *target)
+{
+	return container_of(target, struct mirror, target);
+}
+
+/* host.c */
+void mirror_init_jobs(struct mirror *mirror);
+
+/* bios.c */
+int mirror_map(struct dm_target *ti, struct bio *bio);
+int mirror_end_io(struct dm_target *ti, struct bio *bio, blk_status_t *error);
+
+#endif

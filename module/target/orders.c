@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* TARGET_JOB_ORDERS: asks the daemon what the target may do, and lets the I/O go on that has waited for the answer. */
+#include "target_internal.h"
+
+/* The lease counts from the question, because the answer may have been under way for any length of time. */
+static void take_orders(struct target *target, uint32_t orders, uint64_t asked_ms)
+{
+	bool may_reuse = orders & ORDER_REUSE_MARKS;
+
+	if (!may_reuse && target->orders & ORDER_REUSE_MARKS) {
+		if (!PLANTED(TARGET_OLD_MARKS)) {
+			mark_table_close_idle(&target->regions, 0, 0, target->epoch);
+			mark_table_close_idle(&target->extents, 0, 0, target->epoch);
+		}
+		host_wake(target, TARGET_JOB_MARKS, 0);
+		/* That may have been all that the daemon wanted. */
+		host_wake(target, TARGET_JOB_ORDERS, 0);
+	}
+	WRITE_ONCE(target->orders, orders);
+	smp_store_release(&target->lease_until_ms, may_reuse ? asked_ms + TARGET_LEASE_MS : 0);
+	WRITE_ONCE(target->renew_ms, asked_ms + TARGET_LEASE_MS / 2);
+	if (!(orders & ORDER_RESYNC))
+		return;
+	host_wake(target, TARGET_JOB_RESYNC, 0);
+	host_wake(target, TARGET_JOB_ORDERS, TARGET_POLL_MS);
+}
+
+void orders_run(struct target *target)
+{
+	struct target_queue writes = {0}, reads = {0}, ready = {0};
+	uint64_t asked_ms = host_now_ms(target);
+	struct target_io *io;
+	uint64_t question;
+	uint32_t orders;
+
+	host_lock(target);
+	WRITE_ONCE(target->is_used, false);
+	queue_put_back(&writes, &target->unleased);
+	queue_put_back(&reads, &target->unordered_reads);
+	question = target->orders & ORDER_REUSE_MARKS ? QUESTION_ORDERS : QUESTION_ORDERS_ANEW;
+	host_unlock(target);
+
+	orders = host_ask(target, question);
+
+	host_lock(target);
+	/* A mark that is being made now was asked for before this answer. */
+	target->lapses += question == QUESTION_ORDERS_ANEW;
+	take_orders(target, orders, asked_ms);
+	/* These need no lease, or a daemon that takes longer than a lease to answer would stop all writes. */
+	while ((io = queue_pop(&writes)))
+		writes_admit(target, io, WRITE_NEEDS_MARK, &ready);
+	writes_unlock_and_begin(target, &ready);
+	reads_follow_orders(target, &reads);
+}
