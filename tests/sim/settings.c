@@ -27,6 +27,7 @@
 #define SLOW_COPY_STREAM 10430
 #define SILENT_STREAM    10440
 #define ROOM_STREAM      10450
+#define TARGET_STREAM    10460
 
 static const char *const fault_names[FAULT_KINDS] = {
 	[FAULT_POWER_OFF] = "power-off",
@@ -320,6 +321,18 @@ static void draw_kept(struct settings *settings, uint64_t seed)
 	settings->think_us = PICK(&random, 5, 20, 100, 400) * US_PER_MS;
 }
 
+/* Also of a stream of its own. */
+static void draw_target(struct settings *settings, uint64_t seed)
+{
+	struct random random;
+
+	random_init(&random, seed, TARGET_STREAM);
+	settings->own_target_nodes = UINT32_MAX;
+	if (random_chance(&random, 400))
+		settings->own_target_nodes = (uint32_t)random_below(&random, UINT32_MAX);
+	settings->think_us = PICK(&random, 20, 100, 400) * US_PER_MS;
+}
+
 /* Also of a stream of its own. Slots are for first writes that follow each other quickly. */
 static void draw_slots(struct settings *settings, uint64_t seed)
 {
@@ -446,8 +459,9 @@ uint64_t settings_fresh_seed(uint64_t number)
 	static const uint64_t origins[] = {THIN_SEEDS, KEPT_DATA_SEEDS, 0, ADOPTED_SEEDS,
 					   THIN_SEEDS};
 	/* Not by the remainder of 5, which chooses the fence-command. */
-	const uint64_t labelled =
-		number | LABEL_SEEDS | origins[number / 5 % (sizeof(origins) / sizeof(origins[0]))];
+	const uint64_t labelled = number | LABEL_SEEDS |
+				  origins[number / 5 % (sizeof(origins) / sizeof(origins[0]))] |
+				  (number % 2 ? TARGET_SEEDS : 0);
 
 	if (number >= PLAIN_SEEDS)
 		return number;
@@ -488,10 +502,9 @@ static uint64_t draw_features(struct settings *settings, uint64_t seed)
 
 void settings_draw(struct settings *settings, uint64_t seed)
 {
-	const bool has_labels =
-		(seed & ~(PLAIN_SEEDS - 1) &
-		 ~(KEPT_DATA_SEEDS | ADOPTED_SEEDS | THIN_SEEDS | RECOMMENDED_SEEDS)) ==
-		LABEL_SEEDS;
+	const bool has_labels = (seed & ~(PLAIN_SEEDS - 1) &
+				 ~(KEPT_DATA_SEEDS | ADOPTED_SEEDS | THIN_SEEDS |
+				   RECOMMENDED_SEEDS | TARGET_SEEDS)) == LABEL_SEEDS;
 	const bool is_recorded = seed >= PLAIN_SEEDS && !has_labels;
 	uint64_t features = seed;
 	struct random random;
@@ -540,6 +553,8 @@ void settings_draw(struct settings *settings, uint64_t seed)
 		draw_slots(settings, seed);
 	if (has_labels)
 		draw_labels(settings, seed);
+	if (has_labels && seed & TARGET_SEEDS)
+		draw_target(settings, seed);
 	if (!is_recorded) {
 		draw_wide(settings, seed);
 		draw_slow_copies(settings, seed);
@@ -637,6 +652,9 @@ void settings_describe(const struct settings *settings, FILE *out)
 		fprintf(out, "  but not daemons that start after %u s\n", settings->switched_off_s);
 	if (settings->keeps_marks)
 		fprintf(out, "  kernels keep marks\n");
+	if (settings->own_target_nodes)
+		fprintf(out, "  the own target on the nodes with the bits %x\n",
+			settings->own_target_nodes);
 	if (settings->extent_regions)
 		fprintf(out, "  extents of %u regions, marks widen after %u first writes%s\n",
 			settings->extent_regions, settings->widen_after_writes,

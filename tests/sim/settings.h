@@ -168,6 +168,7 @@ struct settings {
 	uint32_t unzeroed_per_mille; /* of these, that fail to */
 	uint32_t spares;             /* for the legs of each mirror */
 	bool keeps_marks;            /* kernels have the module dm-log-clogd */
+	uint32_t own_target_nodes;   /* bits: labelled mirrors have the module's own target there */
 	uint32_t slot_after_writes;  /* 0: log devices have no room for slots */
 
 	/* Recorded seeds: the first leg does not begin to fail while the legs differ, nor a log device without handle_errors. */
@@ -210,10 +211,12 @@ struct settings {
 #define THIN_SEEDS (UINT64_C(1) << 56)
 /* With this one as well, all that is recommended is certain, and not drawn. */
 #define RECOMMENDED_SEEDS (UINT64_C(1) << 57)
+/* With this one as well, all nodes or some have the module's own target. */
+#define TARGET_SEEDS (UINT64_C(1) << 58)
 
 /*
  * The seed that a run of fresh seeds uses for this number. Two of three have labelled mirrors and all that is recommended. The
- * others draw their features, and a fifth of them have labels.
+ * others draw their features, and a fifth of them have labels. Half of the labelled ones have the own target.
  */
 uint64_t settings_fresh_seed(uint64_t number);
 /* The cluster has all that the promise in docs/reliability.md rests on. */

@@ -128,8 +128,8 @@ static struct stack_table table_of(const struct stack_observed *observed, enum s
 	return table;
 }
 
-struct stack_wanted stack_wanted(const struct legs_layout *layout,
-				 const struct stack_observed *observed)
+static struct stack_wanted wanted_with(const struct legs_layout *layout, bool is_split,
+				       bool has_own_target, const struct stack_observed *observed)
 {
 	const struct stack_table *live = &mirror_device(observed)->live;
 	struct stack_table mirror = table_of(observed, STACK_MIRROR);
@@ -141,7 +141,8 @@ struct stack_wanted stack_wanted(const struct legs_layout *layout,
 
 	mirror.devices_id = layout ? layout->devices_id : live->devices_id;
 	mirror.spares = wanted_spares(observed);
-	if (layout ? legs_is_split(layout) || observed->readable_legs : stack_is_split(observed)) {
+	mirror.is_own_target = has_own_target;
+	if (is_split && !has_own_target) {
 		wanted.tables[STACK_TOP] = table_of(observed, STACK_DELAY);
 		wanted.tables[STACK_READ] = table_of(observed, STACK_READS);
 		wanted.tables[STACK_WRITE] = mirror;
@@ -149,6 +150,22 @@ struct stack_wanted stack_wanted(const struct legs_layout *layout,
 		wanted.tables[STACK_TOP] = mirror;
 	}
 	return wanted;
+}
+
+/* The live table decides about the own target, so a change to it or from it that was interrupted is undone. */
+struct stack_wanted stack_wanted(const struct legs_layout *layout,
+				 const struct stack_observed *observed)
+{
+	bool is_split = layout ? legs_is_split(layout) || observed->readable_legs
+			       : stack_is_split(observed);
+
+	return wanted_with(layout, is_split, observed->devices[STACK_TOP].live.is_own_target,
+			   observed);
+}
+
+struct stack_wanted stack_wanted_form(bool has_own_target, const struct stack_observed *observed)
+{
+	return wanted_with(NULL, true, has_own_target, observed);
 }
 
 static bool has_live(const struct stack_device *device)
@@ -263,7 +280,8 @@ static struct stack_step resume_reads(const struct stack_observed *observed)
 	struct stack_step step = step_of(STACK_RESUME, STACK_READ);
 
 	step.needs_accepted_table = observed->readable_legs &&
-				    observed->devices[STACK_READ].suspended &&
+				    (observed->devices[STACK_READ].suspended ||
+				     observed->devices[STACK_TOP].live.is_own_target) &&
 				    !PLANTED(READ_REFUSED);
 	return step;
 }
@@ -281,7 +299,8 @@ static struct stack_step prepare_split(const struct stack_wanted *wanted,
 		return step_of(STACK_CLEAR, STACK_TOP);
 	if (!observed->devices[STACK_WRITE].was_loaded)
 		return load(observed, STACK_WRITE, STACK_MIRROR);
-	if (!wanted->is_reload && !observed->devices[STACK_READ].was_loaded)
+	if (!(wanted->is_reload && stack_is_split(observed)) &&
+	    !observed->devices[STACK_READ].was_loaded)
 		return load(observed, STACK_READ, STACK_READS);
 	if (!stack_is_split(observed) && !top->was_loaded)
 		return load(observed, STACK_TOP, STACK_DELAY);
@@ -471,11 +490,16 @@ struct stack_table stack_table_to_load(const struct stack_wanted *wanted,
 				       const struct stack_observed *observed,
 				       struct stack_step step)
 {
+	struct stack_table table;
+
 	if (wanted->goal == STACK_GOAL_RELOAD)
 		return observed->devices[step.role].live;
-	return wanted->goal == STACK_GOAL_LEGS && step.target == STACK_MIRROR
-		       ? *wanted_mirror(wanted)
-		       : table_of(observed, step.target);
+	table = wanted->goal == STACK_GOAL_LEGS && step.target == STACK_MIRROR
+			? *wanted_mirror(wanted)
+			: table_of(observed, step.target);
+	table.is_own_target = step.role == STACK_TOP && wanted->tables[STACK_TOP].is_own_target &&
+			      step.target == STACK_MIRROR;
+	return table;
 }
 
 static int note_failure(struct stack_observed *observed, struct stack_step step, int error)

@@ -4,7 +4,8 @@
  * reload, and a change of legs. daemons/shared/stack/executor.h performs the steps.
  *
  * A mirror is either one device, the top one, which users open. Or it is split: the top device is a delay target that sends
- * writes to the mirror target, and reads past it (daemons/shared/dm/legs_plan.h says why). A labelled mirror is always split.
+ * writes to the mirror target, and reads past it (daemons/shared/dm/legs_plan.h says why). A labelled mirror is always split,
+ * unless it has the module's own target, which chooses the leg to read by itself.
  *
  * A change of legs has two halves, with a barrier between them that the engine opens once no node uses the old layout. Before it,
  * the new tables are loaded and the devices are suspended from the top down. After it, they are resumed from the bottom up.
@@ -51,6 +52,7 @@ struct stack_table {
 	/* The rest is for STACK_MIRROR only. */
 	uint32_t devices_id;
 	uint8_t spares;
+	bool is_own_target; /* that of the module, which only the top device can have */
 	uint16_t
 		displaced; /* places for which it has another device than this node would use now */
 };
@@ -92,7 +94,7 @@ enum stack_goal {
 	STACK_GOAL_LEGS, /* stack_wanted() */
 	/*
 	 * From no device to a split mirror, whose mirror target has `agreed_sectors`. The lower devices run at the barrier, and the top
-	 * device behind it.
+	 * device behind it. If the wanted table of the top device has the own target, that is the only device.
 	 */
 	STACK_GOAL_START,
 	STACK_GOAL_STOP,
@@ -180,6 +182,8 @@ bool stack_is_split(const struct stack_observed *observed);
 /* `layout` NULL asks for a reload. The length is the present one, unless a redefinition has given the mirror more. */
 struct stack_wanted stack_wanted(const struct legs_layout *layout,
 				 const struct stack_observed *observed);
+/* A reload of a labelled mirror that gives it the own target, or splits it. Both halves can follow each other at once. */
+struct stack_wanted stack_wanted_form(bool has_own_target, const struct stack_observed *observed);
 /* The mirror is split or not as wanted. If it is, it is long enough and reads the wanted legs, whatever its mirror target has. */
 bool stack_has_wanted_form(const struct stack_wanted *wanted,
 			   const struct stack_observed *observed);

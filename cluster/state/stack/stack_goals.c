@@ -40,6 +40,17 @@ static struct stack_step start(const struct stack_wanted *wanted,
 					     : step_of(STACK_DONE, STACK_TOP);
 }
 
+/* The own target holds all I/O until a daemon has accepted its table, so it needs no barrier. */
+static struct stack_step start_own_target(const struct stack_device *top)
+{
+	if (!top->exists)
+		return step_of(STACK_CREATE, STACK_TOP);
+	if (!top->live.target && !top->was_loaded)
+		return (struct stack_step){
+			.action = STACK_LOAD, .role = STACK_TOP, .target = STACK_MIRROR};
+	return step_of(top->was_loaded ? STACK_RESUME : STACK_DONE, STACK_TOP);
+}
+
 static struct stack_step stop(const struct stack_observed *observed)
 {
 	static const enum stack_role order[] = {STACK_TOP, STACK_WRITE, STACK_READ};
@@ -113,7 +124,9 @@ struct stack_step stack_goals_next(const struct stack_wanted *wanted,
 				   enum stack_barrier barrier)
 {
 	if (wanted->goal == STACK_GOAL_START)
-		return start(wanted, observed, barrier);
+		return wanted->tables[STACK_TOP].is_own_target
+			       ? start_own_target(&observed->devices[STACK_TOP])
+			       : start(wanted, observed, barrier);
 	if (wanted->goal == STACK_GOAL_STOP)
 		return stop(observed);
 	if (wanted->goal == STACK_GOAL_SUSPEND || wanted->goal == STACK_GOAL_RESUME)

@@ -7,6 +7,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/state/record/mirror_record.h"
+#include "module/target/questions.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/bio.h"
 #include "tests/sim/kernel/mapped_device.h"
@@ -46,6 +47,14 @@ static bool waits_for_daemon(const struct node *node, const struct mirror_set *s
 	return !met.is_answered;
 }
 
+static bool own_target_reads_given_up(const struct mirror_set *set)
+{
+	for (uint32_t i = 0; i < ORDERS_READABLE(own_target_state(set->own)->orders); i++)
+		if (legs_have_left_behind(&set->mirror->legs, set->leg_order[i]))
+			return true;
+	return false;
+}
+
 /* A read device may turn to any of its legs at any time. */
 static bool has_given_up_leg(const struct mapped_device *device)
 {
@@ -54,6 +63,8 @@ static bool has_given_up_leg(const struct mapped_device *device)
 	if (!device->mirror->labels)
 		return !device->block_io &&
 		       legs_have_left_behind(&device->mirror->legs, device->live->leg_order[0]);
+	if (device->live->own)
+		return !device->block_io && own_target_reads_given_up(device->live);
 	for (uint32_t i = 0; !reads->suspended && i < reads->live.count; i++)
 		if (legs_have_left_behind(&device->mirror->legs, reads->live.legs[i].leg))
 			return true;

@@ -45,7 +45,7 @@ static bool writes_without_log(const struct mirror_set *set)
 static bool is_busy_on(const struct node *node, uint32_t mirror, uint32_t region)
 {
 	return node->kernel && (node->kernel->leg_writes[mirror][region] ||
-				is_in_state(live_table(node, mirror), region, REGION_RECOVERING));
+				mirror_set_is_copying(live_table(node, mirror), region));
 }
 
 static bool is_sound(const struct mirror *mirror, uint32_t region)
@@ -413,6 +413,8 @@ static uint32_t of_error(const struct violation *violation)
 {
 	const struct mirror_set *set = violation->set;
 
+	if (set->own)
+		return 0;
 	if (!mirror_set_any_valid(set) || violation->has_no_leg_left)
 		return EXCUSE_BIT(EACH_LEG_FAILED);
 	return violation->is_first_leg_only ? EXCUSE_BIT(FIRST_LEG_IN_RESYNC) : 0;

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "module/target/target.h"
 #include "tests/sim/base/list.h"
 
 struct mapped_device;
@@ -31,6 +32,7 @@ struct bio {
 	uint32_t leg;           /* read from */
 	uint32_t outstanding;   /* legs still to answer */
 	uint32_t error_legs;    /* bits */
+	struct target_io target_io;
 	void (*done)(struct bio *bio);
 	void *context;
 };

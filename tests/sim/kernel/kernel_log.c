@@ -146,7 +146,7 @@ struct kernel_log *kernel_log_new(struct kernel *kernel, struct mirror *mirror,
 	list_init(&log->clear_list);
 	mirror_constructor(mirror, table, kernel->node->id, log->constructor,
 			   sizeof(log->constructor));
-	if (kernel->world->settings.keeps_marks)
+	if (kernel->world->settings.keeps_marks && !mirror_has_own_target(mirror, kernel->node->id))
 		kernel_module_init(log);
 	*error = construct(log);
 	if (!*error)

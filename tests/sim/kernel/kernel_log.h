@@ -84,6 +84,8 @@ void kernel_module_counted(struct kernel_log *log, uint32_t ends, bool all, bool
 void kernel_module_no_work(struct kernel_log *log, uint32_t ends, uint64_t region);
 bool kernel_module_has_one_leg(const struct kernel_log *log);
 void kernel_module_round(struct kernel_log *log);
+/* module/unanswered.h, also for the own target. `context` is the log. */
+bool kernel_module_send_clears(void *context, const uint64_t *regions, unsigned int count);
 
 /* userspace_do_request(): with the reconnect loop. */
 int kernel_log_request(struct kernel_log *log, enum ulog_type type, const uint64_t *regions,

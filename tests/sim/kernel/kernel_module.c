@@ -56,7 +56,7 @@ static void take_back_promises(struct kernel_log *log, uint64_t cleared)
 			log->promised[region] = false;
 }
 
-static bool send_clears(void *context, const uint64_t *regions, unsigned int count)
+bool kernel_module_send_clears(void *context, const uint64_t *regions, unsigned int count)
 {
 	struct kernel_log *log = context;
 	struct world *world = log->kernel->world;
@@ -101,7 +101,7 @@ void kernel_module_init(struct kernel_log *log)
 		log->cache->extent_order =
 			(unsigned int)__builtin_ctz(world->settings.extent_regions);
 	}
-	log->cache->clear = send_clears;
+	log->cache->clear = kernel_module_send_clears;
 	log->cache->context = log;
 }
 

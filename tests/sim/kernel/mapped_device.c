@@ -225,12 +225,18 @@ void mapped_device_resume_top(struct mapped_device *device)
 		mapped_device_submit(device, list_entry(at, struct bio, list));
 }
 
+bool mapped_device_has_read_device(const struct mapped_device *device)
+{
+	return device->mirror->labels &&
+	       !mirror_has_own_target(device->mirror, device->kernel->node->id);
+}
+
 void mapped_device_submit(struct mapped_device *device, struct bio *bio)
 {
 	bio->device = device;
 	if (device->top.blocks_io && !bio->is_wake)
 		list_append(&device->top.deferred, &bio->list);
-	else if (device->mirror->labels && !bio->is_write && !bio->is_wake)
+	else if (mapped_device_has_read_device(device) && !bio->is_write && !bio->is_wake)
 		read_device_submit(device, bio);
 	else
 		submit_to_target(device, bio);

@@ -56,7 +56,9 @@ void mapped_device_resume(struct mapped_device *device, bool drop_first);
 struct mirror_set *mapped_device_begin_resume(struct mapped_device *device, bool drop_first);
 void mapped_device_end_resume(struct mapped_device *device, struct mirror_set *old);
 void mapped_device_remove(struct mapped_device *device);
-/* Of a labelled mirror. The suspend waits for the I/O in the devices below, which stay as they are. */
+/* It is a labelled mirror without the own target. Only then do `reads` and `top` count. */
+bool mapped_device_has_read_device(const struct mapped_device *device);
+/* Of such a mirror. The suspend waits for the I/O in the devices below, which stay as they are. */
 void mapped_device_suspend_top(struct mapped_device *device);
 void mapped_device_resume_top(struct mapped_device *device);
 

@@ -101,6 +101,10 @@ static void write_done(void *context, uint32_t leg, int error, uint32_t value)
 		bio->error_legs |= 1U << index_of_leg(set, leg);
 	if (--bio->outstanding)
 		return;
+	if (set->own) {
+		own_target_write_ended(set->own, bio);
+		return;
+	}
 	if (!bio->error_legs) {
 		mapped_device_end_io(bio);
 		return;
@@ -205,7 +209,9 @@ void mirror_set_read_first(struct mirror_set *set, struct bio *bio)
 
 struct copy {
 	struct mirror_set *set;
-	struct region *region;
+	uint32_t region;
+	void (*done)(void *context, uint32_t failed_legs);
+	void *context;
 	uint32_t source; /* index */
 	uint32_t pieces_left;
 	bool read_failed;
@@ -241,14 +247,9 @@ static void end_copy(struct copy *copy)
 	COUNT(set->kernel->world, COPIES);
 	if (copy->raced)
 		COUNT(set->kernel->world, COPIES_RACED);
-	if (copy->read_failed)
-		fail_mirror(set, set->default_mirror, false);
-	for (uint32_t i = 0; i < set->leg_count; i++)
-		if (copy->failed & (1U << i))
-			fail_mirror(set, i, false);
-	TRACE(set->kernel->world, set->kernel->node->id, "copied region %u of %s%s",
-	      copy->region->key, set->mirror->uuid, success ? "" : " (failed)");
-	region_hash_recovery_end(&set->hash, copy->region, success);
+	TRACE(set->kernel->world, set->kernel->node->id, "copied region %u of %s%s", copy->region,
+	      set->mirror->uuid, success ? "" : " (failed)");
+	copy->done(copy->context, copy->failed | (uint32_t)copy->read_failed << copy->source);
 }
 
 static void end_piece(struct copy_piece *piece)
@@ -263,12 +264,12 @@ static void piece_written(void *context, uint32_t leg, int error, uint32_t value
 	struct copy *copy = piece->copy;
 
 	(void)value;
-	count_write(copy->set, copy->region->key, -1);
+	count_write(copy->set, copy->region, -1);
 	if (error) {
 		copy->failed |= 1U << index_of_leg(copy->set, leg);
 	} else {
 		if (copy->set->kernel->node->may_diverge)
-			exposure_copy_is_overtaken(copy->set, copy->region->key);
+			exposure_copy_is_overtaken(copy->set, copy->region);
 		exposure_copied(copy->set, copy->set->leg_order[copy->source], leg, piece->block);
 		check_copied(copy->set, leg, piece->block);
 	}
@@ -284,12 +285,12 @@ static void write_piece(void *context, uint64_t value)
 
 	if (set->kernel->fibers->killed)
 		return;
-	copy->raced = copy->raced || others_write(set, copy->region->key);
+	copy->raced = copy->raced || others_write(set, copy->region);
 	piece->writes_left = set->leg_count - 1;
 	for (uint32_t i = 0; i < set->leg_count; i++) {
 		if (i == copy->source)
 			continue;
-		count_write(set, copy->region->key, 1);
+		count_write(set, copy->region, 1);
 		write_leg(set, i, piece->block, (uint32_t)value, piece_written, piece);
 	}
 }
@@ -322,21 +323,51 @@ static void piece_read(void *context, uint32_t leg, int error, uint32_t value)
 		write_piece(piece, value);
 }
 
-void mirror_set_recover(struct mirror_set *set, struct region *region)
+void mirror_set_copy(struct mirror_set *set, uint32_t region,
+		     void (*done)(void *context, uint32_t failed_legs), void *context)
 {
 	struct arena *arena = &set->kernel->world->arena;
 	struct copy *copy = arena_new(arena, sizeof(*copy));
 
 	*copy = (struct copy){.set = set,
 			      .region = region,
+			      .done = done,
+			      .context = context,
 			      .source = set->default_mirror,
 			      .pieces_left = BLOCKS_PER_REGION};
 	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++) {
 		struct copy_piece *piece = arena_new(arena, sizeof(*piece));
 
 		piece->copy = copy;
-		piece->block = region->key * BLOCKS_PER_REGION + i;
+		piece->block = region * BLOCKS_PER_REGION + i;
 		legs_read(&set->mirror->legs, set->kernel->node, mirror_set_leg(set, copy->source),
 			  piece->block, piece_read, piece);
 	}
+}
+
+struct recovery_job {
+	struct mirror_set *set;
+	struct region *region;
+	uint32_t source; /* index */
+};
+
+static void end_recovery(void *context, uint32_t failed_legs)
+{
+	const struct recovery_job *job = context;
+	struct mirror_set *set = job->set;
+
+	if (failed_legs & (1U << job->source))
+		fail_mirror(set, set->default_mirror, false);
+	for (uint32_t i = 0; i < set->leg_count; i++)
+		if (i != job->source && failed_legs & (1U << i))
+			fail_mirror(set, i, false);
+	region_hash_recovery_end(&set->hash, job->region, !failed_legs);
+}
+
+void mirror_set_recover(struct mirror_set *set, struct region *region)
+{
+	const struct recovery_job job = {set, region, set->default_mirror};
+
+	mirror_set_copy(set, region->key, end_recovery,
+			arena_copy(&set->kernel->world->arena, &job, sizeof(job)));
 }

@@ -90,6 +90,10 @@ void mirror_set_map(struct mirror_set *set, struct bio *bio)
 	bio->set = set;
 	bio->error_legs = 0;
 	bio->status = 0;
+	if (set->own) {
+		own_target_map(set->own, bio);
+		return;
+	}
 	if (set->reads_pass_by && !bio->is_write && !bio->is_wake) {
 		mirror_set_read_first(set, bio);
 		return;
@@ -102,7 +106,7 @@ void mirror_set_map(struct mirror_set *set, struct bio *bio)
 
 void mirror_set_end_io(struct mirror_set *set, struct bio *bio)
 {
-	if (bio->is_write && !bio->is_flush)
+	if (bio->is_write && !bio->is_flush && !set->own)
 		region_hash_dec(&set->hash, bio->region);
 }
 
@@ -318,7 +322,7 @@ static void order_as_agreed(struct mirror_set *set, const struct legs_layout *la
 	set->reads_pass_by = legs_is_split(layout);
 	for (uint32_t i = 0; i < layout->count; i++)
 		set->places[i] = layout->places[i];
-	if (layout->count == 1)
+	if (layout->count == 1 && !mirror_has_own_target(set->mirror, set->kernel->node->id))
 		set->places[set->leg_count++] = LEG_NOTHING;
 }
 
@@ -435,6 +439,10 @@ struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 	list_init(&set->writes);
 	list_init(&set->failures);
 	list_init(&set->holds);
+	if (mirror_has_own_target(mirror, kernel->node->id)) {
+		set->own = own_target_new(set);
+		return set;
+	}
 	fiber_spawn(kernel->fibers, run_worker, set);
 	mirror_set_wake(set);
 	return set;
@@ -442,6 +450,8 @@ struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 
 void mirror_set_destroy(struct mirror_set *set)
 {
+	if (set->own)
+		own_target_destroy(set->own);
 	set->timer_number++;
 	flush_work(set);
 	set->stopped = true;
@@ -455,7 +465,10 @@ int mirror_set_status(struct mirror_set *set)
 	int error;
 
 	set->readers++;
-	kernel_log_get_sync_count(set->log, false);
+	if (set->own)
+		own_target_count(set->own);
+	else
+		kernel_log_get_sync_count(set->log, false);
 	error = kernel_log_status(set->log);
 	set->readers--;
 	waitlist_wake(&set->readers_waiting);
@@ -473,6 +486,10 @@ void mirror_set_presuspend(struct mirror_set *set)
 	struct list holds;
 
 	set->suspending = true;
+	if (set->own) {
+		own_target_presuspend(set->own);
+		return;
+	}
 	list_init(&holds);
 	list_move_all(&holds, &set->holds);
 	for (struct list *at = list_pop(&holds); at; at = list_pop(&holds))
@@ -484,8 +501,27 @@ void mirror_set_presuspend(struct mirror_set *set)
 
 void mirror_set_postsuspend(struct mirror_set *set)
 {
-	if (kernel_log_postsuspend(set->log) < 0)
+	if (set->own)
+		own_target_postsuspend(set->own);
+	else if (kernel_log_postsuspend(set->log) < 0)
 		exposure_flush_is_unnoticed(set);
+}
+
+char mirror_set_letter(const struct mirror_set *set, uint32_t index)
+{
+	if (set->own)
+		return own_target_state(set->own)->letters[index];
+	if (set->write_errors & (1U << index))
+		return set->dead_legs & (1U << index) ? 'D' : 'S';
+	return set->error_count[index] ? 'R' : 'A';
+}
+
+bool mirror_set_is_copying(const struct mirror_set *set, uint32_t region)
+{
+	if (set && set->own)
+		return own_target_state(set->own)->copying == region;
+	return set && set->hash.regions[region] &&
+	       set->hash.regions[region]->state == REGION_RECOVERING;
 }
 
 bool mirror_set_has_one_leg(const struct mirror_set *set)
@@ -503,6 +539,10 @@ void mirror_set_resume(struct mirror_set *set)
 	set->suspending = false;
 	if (mirror_set_has_wrong_disk(set))
 		COUNT(set->kernel->world, WRONG_TABLES);
+	if (set->own) {
+		set->resumed = own_target_resume(set->own);
+		return;
+	}
 	set->resumed = kernel_log_resume(set->log);
 	region_hash_start_recovery(&set->hash);
 }

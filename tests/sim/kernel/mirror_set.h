@@ -7,6 +7,7 @@
 #ifndef CLOGD_SIM_MIRROR_SET_H
 #define CLOGD_SIM_MIRROR_SET_H
 
+#include "tests/sim/kernel/own_target.h"
 #include "tests/sim/kernel/region_hash.h"
 #include "tests/sim/shared/legs.h"
 #include "tests/sim/shared/san.h"
@@ -18,6 +19,8 @@ struct mirror_set {
 	struct kernel *kernel;
 	struct mirror *mirror;
 	struct kernel_log *log;
+	struct own_target *
+		own; /* not NULL: that target has the table, and the mirror's worker does not run */
 	struct region_hash hash;
 	uint32_t region_count;
 	uint32_t leg_count;
@@ -83,6 +86,10 @@ void mirror_set_resume(struct mirror_set *set);
 void mirror_set_wake(struct mirror_set *set);
 /* dmsetup status. Returns the error of the request for the log's status. */
 int mirror_set_status(struct mirror_set *set);
+/* Of the table's n-th mirror, as in the status. */
+char mirror_set_letter(const struct mirror_set *set, uint32_t index);
+/* `set` may be NULL. */
+bool mirror_set_is_copying(const struct mirror_set *set, uint32_t region);
 /* clogd has taken the others out of use. */
 bool mirror_set_has_one_leg(const struct mirror_set *set);
 /* clogd has taken the log device out of use. */
@@ -91,6 +98,9 @@ void mirror_set_wait_for_readers(struct mirror_set *set);
 void mirror_set_dispatch_bios(struct mirror_set *set, struct list *bios);
 
 /* mirror_io.c */
+/* From the default mirror to the others. `failed_legs`: bits by index. */
+void mirror_set_copy(struct mirror_set *set, uint32_t region,
+		     void (*done)(void *context, uint32_t failed_legs), void *context);
 void mirror_set_recover(struct mirror_set *set, struct region *region);
 void mirror_set_write_all(struct mirror_set *set, struct bio *bio);
 void mirror_set_write_default(struct mirror_set *set, struct bio *bio);

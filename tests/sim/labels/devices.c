@@ -95,7 +95,7 @@ static void resume(struct mapped_device *device, size_t readable)
 	for (uint32_t i = 0; i < reads.count; i++)
 		reads.legs[i] = mirror_set_leg(device->loaded, i);
 	device->reads.loaded = reads;
-	if (device->mirror->legs.used == process_current()->used)
+	if (device->mirror->legs.used == process_current()->used && !device->loaded->own)
 		check_first_reads(device);
 	/* No vote announces a conversion. */
 	if (device->loaded->definition == device->mirror->converted) {
@@ -106,6 +106,8 @@ static void resume(struct mapped_device *device, size_t readable)
 	mapped_device_resume(device, false);
 	redefine_follow_table(device);
 	process_step();
+	if (device->live->own)
+		return;
 	if (!mirror_set_status(device->live)) {
 		read_device_resume(device);
 		return;

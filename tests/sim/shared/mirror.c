@@ -7,6 +7,7 @@
 
 #include "cluster/state/record/mirror_record.h"
 #include "common/text_append.h"
+#include "module/target/questions.h"
 #include "tests/sim/labels/disks.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/world.h"
@@ -211,6 +212,11 @@ struct san_devices mirror_devices(const struct mirror *mirror, const struct tabl
 			      : san_right_devices(&mirror->san, mirror->definition, node);
 }
 
+bool mirror_has_own_target(const struct mirror *mirror, uint32_t node)
+{
+	return mirror->labels && mirror->world->settings.own_target_nodes & NODE_BIT(node);
+}
+
 void mirror_constructor(const struct mirror *mirror, const struct table *table, uint32_t node,
 			char *out, size_t size)
 {
@@ -234,4 +240,6 @@ void mirror_constructor(const struct mirror *mirror, const struct table *table, 
 		text_append(out, size, " devices:%u", table->devices_id);
 	if (table->first_leg)
 		text_append(out, size, " first:%u", table->first_leg + 1U);
+	if (mirror_has_own_target(mirror, node))
+		text_append(out, size, " " QUESTIONS_LOG_WORD);
 }

@@ -97,5 +97,7 @@ struct san_devices mirror_devices(const struct mirror *mirror, const struct tabl
 /* The table's length, and the words after it for the log. */
 void mirror_constructor(const struct mirror *mirror, const struct table *table, uint32_t node,
 			char *out, size_t size);
+/* On that node, its tables have the module's own target. */
+bool mirror_has_own_target(const struct mirror *mirror, uint32_t node);
 
 #endif

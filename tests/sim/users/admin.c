@@ -249,7 +249,7 @@ static void run_cycle(void *context)
 
 	if (!device)
 		return;
-	if (command->mirror->labels) {
+	if (mapped_device_has_read_device(device)) {
 		cycle_top(command, device);
 		return;
 	}
@@ -257,7 +257,8 @@ static void run_cycle(void *context)
 	if (device->live && !command->node->world->is_healing) {
 		TRACE(command->node->world, command->node->id, "somebody suspends and resumes %s",
 		      command->mirror->uuid);
-		mapped_device_suspend(device, command->flag);
+		/* In a suspend with a flush, writes fail that the own target holds (docs/target.md). */
+		mapped_device_suspend(device, command->flag || device->live->own);
 		stay_suspended(command);
 		admin_resume(device);
 		/* That also resumes a table that clogd has loaded and left suspended. */

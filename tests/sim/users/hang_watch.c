@@ -93,9 +93,9 @@ static void add_mirror(struct findings *findings, const struct mapped_device *de
 	size_t uses = survey->use_count;
 
 	*found = (struct hang_mirror){.table_id = set->devices_id,
-				      .reads_one_leg = set->mirror->labels
+				      .reads_one_leg = mapped_device_has_read_device(device)
 							       ? device->reads.live.count < 2
-							       : set->reads_pass_by,
+							       : set->reads_pass_by && !set->own,
 				      .is_suspended = device->suspended,
 				      .is_stalled = device->pending_io > 0};
 	ulog_uuid_copy(found->uuid, set->mirror->uuid);
@@ -105,7 +105,8 @@ static void add_mirror(struct findings *findings, const struct mapped_device *de
 		if (set->leg_order[i] != LEG_NOTHING)
 			add_disk(findings, set, set->leg_order[i],
 				 place < 0 ? HANG_PLACE_UNKNOWN : (uint8_t)place,
-				 set->error_count[i]);
+				 mirror_set_letter(set, i) != 'A' &&
+					 mirror_set_letter(set, i) != 'r');
 	}
 	if (set->mirror->log_disk && !mirror_set_has_log_in_memory(set))
 		add_disk(findings, set, set->definition->disks[LEGS_LOG_PLACE], LEGS_LOG_PLACE,

@@ -63,12 +63,13 @@ static struct stack_table describe(const struct mirror_set *set)
 		.target = STACK_MIRROR,
 		.length_sectors = set->region_count,
 		.devices_id = set->devices_id,
+		.is_own_target = set->own,
 	};
 }
 
 static bool is_split(const struct mirror_set *set)
 {
-	return set->reads_pass_by;
+	return set->reads_pass_by && !set->own;
 }
 
 /* Which device of the stack the simulated one stands for, when this table is its live one. */
@@ -110,7 +111,7 @@ static struct stack_observed observe(const struct command *command,
 		.exists = true, .suspended = device->suspended, .live = describe(device->live)};
 	mirror->live.displaced = devices.displaced;
 	observed.devices[STACK_READ].exists = is_split(device->live);
-	if (command->mirror->labels) {
+	if (mapped_device_has_read_device(device)) {
 		const struct legs_entry entry = process_current()->record.entry;
 
 		top->suspended = device->top.suspended;

@@ -46,14 +46,6 @@ static bool is_resyncing(const struct mirror_set *set)
 	return log.in_sync < log.regions;
 }
 
-/* As in the kernel's status. */
-static char letter_of(const struct mirror_set *set, uint32_t index)
-{
-	if (set->write_errors & (1U << index))
-		return set->dead_legs & (1U << index) ? 'D' : 'S';
-	return set->error_count[index] ? 'R' : 'A';
-}
-
 /* As in daemons/clogd/helper/legs/look.c. */
 static void read_errors(const struct mirror_set *set, const struct definition *definition,
 			const struct legs_layout *layout, struct legs_sight *sight)
@@ -61,7 +53,7 @@ static void read_errors(const struct mirror_set *set, const struct definition *d
 	char letters[SET_LEGS_MAX + 1] = "";
 
 	for (uint32_t i = 0; i < set->leg_count; i++)
-		letters[i] = letter_of(set, i);
+		letters[i] = mirror_set_letter(set, i);
 	for (uint32_t i = 0; i < set->leg_count; i++) {
 		if (!leg_errors_count(letters, i, layout->count ? layout->complete : 1,
 				      is_resyncing(set)))
@@ -227,7 +219,7 @@ static bool needs_other_tables(const struct mapped_device *device,
 
 	if (!layout->count || layout->devices_id != device->live->devices_id)
 		return false;
-	if (!device->mirror->labels)
+	if (!mapped_device_has_read_device(device))
 		return is_short;
 	if (reads->errors)
 		return !failing;
@@ -402,6 +394,14 @@ static void tell(void *context, uint64_t mirror)
 		daemon_push_leg_failed(kernel->node->daemon, kernel->world->mirrors[mirror]->uuid);
 }
 
+static bool own_target_had_errors(const struct mirror_set *set)
+{
+	for (uint32_t i = 0; set->own && i < set->leg_count; i++)
+		if (mirror_set_letter(set, i) != 'A')
+			return true;
+	return false;
+}
+
 static void run_find(void *context)
 {
 	const struct command *command = context;
@@ -412,7 +412,7 @@ static void run_find(void *context)
 	if (!command->daemon->engine || !device || !device->live)
 		return;
 	if (device->has_new_legs || device->reads.live.errors || device->live->write_errors ||
-	    !mirror_set_any_valid(device->live))
+	    !mirror_set_any_valid(device->live) || own_target_had_errors(device->live))
 		daemon_push_leg_failed(command->daemon, command->mirror->uuid);
 }
 
