@@ -13,6 +13,8 @@
 
 /* Exists while the module dm-log-clogd is loaded. */
 #define KERNEL_MODULE_PATH "/sys/module/dm_log_clogd"
+/* The same for dm-clogd, which has the own target. */
+#define KERNEL_TARGET_PATH "/sys/module/dm_clogd"
 #define DM_CONTROL_PATH    "/dev/mapper/control"
 
 #endif

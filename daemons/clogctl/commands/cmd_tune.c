@@ -39,7 +39,7 @@ static void describe(const struct log_status *log, struct json_object *task)
 			       : "%s: nodes that prefer no leg read the first\n",
 		       log->title);
 	if (json_member(task, TUNE_TASK_MODULE))
-		printf("%s: %s the module dm-log-clogd\n", log->title,
+		printf("%s: %s the kernel module\n", log->title,
 		       json_flag(task, TUNE_TASK_MODULE) ? "all its nodes use" : "no node uses");
 }
 

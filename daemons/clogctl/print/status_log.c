@@ -395,6 +395,8 @@ void status_print_log(const struct status *status, const struct log_status *log,
 	print_log_device(log, &page);
 	if (strcmp(log->kernel_log, MIRROR_LOG_OF_MODULE) == 0)
 		print_subject(&page, "kernel", "uses the module dm-log-clogd: fewer requests");
+	else if (strcmp(log->kernel_log, MIRROR_LOG_OF_TARGET) == 0)
+		print_subject(&page, "kernel", "uses the module dm-clogd, which mirrors by itself");
 	else if (log->is_module_advised)
 		print_subject(&page, "kernel",
 			      "this node's writes would be faster with the module dm-log-clogd: "

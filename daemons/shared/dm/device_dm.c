@@ -86,7 +86,7 @@ static const char *next_mirror(struct mirrors *mirrors)
 		mirrors->next = dm_get_next_target(mirrors->task, mirrors->next, &start, &length,
 						   &type, &parameters);
 		mirrors->ended = !mirrors->next;
-		if (type && parameters && strcmp(type, "mirror") == 0)
+		if (type && parameters && dm_is_mirror_type(type))
 			return parameters;
 	}
 	return NULL;
@@ -312,11 +312,14 @@ int device_dm_errors(const struct device_entry *entry)
 	return error;
 }
 
-bool device_dm_has_log(const struct device_entry *entry)
+bool device_dm_read_log(struct device_entry *entry)
 {
 	struct device_entry found = *entry;
 
-	return !read_log(&found) && strcmp(found.uuid, entry->uuid) == 0;
+	if (read_log(&found) || strcmp(found.uuid, entry->uuid) != 0)
+		return false;
+	*entry = found;
+	return true;
 }
 
 /* libdevmapper gives the kernel "gr\xc3\xbcn" for a name with other letters than udev's. */

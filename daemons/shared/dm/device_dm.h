@@ -62,8 +62,8 @@ int device_dm_check_devices(const struct device_entry *entry, uint32_t devices_i
 /* -EREMOTEIO: under its live table, the kernel had errors of legs that it writes to. Else 0, or another negative errno. */
 int device_dm_errors(const struct device_entry *entry);
 
-/* Does this device still hold that log? */
-bool device_dm_has_log(const struct device_entry *entry);
+/* Does this device still hold that log? If so, `kernel_log` is filled in. */
+bool device_dm_read_log(struct device_entry *entry);
 
 struct device_state {
 	char name[DEVICE_NAME_SIZE]; /* as of now */

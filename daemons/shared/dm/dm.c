@@ -10,6 +10,11 @@
 
 #include "daemons/shared/device_node.h"
 
+bool dm_is_mirror_type(const char *type)
+{
+	return strcmp(type, "mirror") == 0 || strcmp(type, DM_OWN_TARGET) == 0;
+}
+
 void dm_call_free(struct dm_task *task)
 {
 	if (task)

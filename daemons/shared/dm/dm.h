@@ -9,6 +9,11 @@
 #include <libdevmapper.h>
 #include <stdbool.h>
 
+/* The type of the target of the module dm-clogd. */
+#define DM_OWN_TARGET "clogd"
+/* A target of this type may have a log of clogd's, and has the parameters and the status of mirror_line.h. */
+bool dm_is_mirror_type(const char *type);
+
 /* `type`: one of libdevmapper's DM_DEVICE_*. */
 struct dm_task *dm_call_by_name(int type, const char *name);
 struct dm_task *dm_call_by_number(int type, unsigned major_number, unsigned minor_number);

@@ -57,6 +57,16 @@ static bool is_tail(struct dm_task *task, void *target)
 	return true;
 }
 
+/* By how much the device of the own target is shorter than its log. 0 for other parameters, and for a status. */
+static uint64_t hidden_sectors(const char *parameters)
+{
+	struct mirror_line line;
+
+	return mirror_line_is_of_target(parameters) && mirror_line_parse(parameters, &line) == 0
+		       ? mirror_line_reserved_sectors(&line)
+		       : 0;
+}
+
 static int read_target(struct dm_task *task, struct dm_table *table)
 {
 	uint64_t start;
@@ -75,7 +85,9 @@ static int read_target(struct dm_task *task, struct dm_table *table)
 			error = -ENODATA;
 	}
 	if (!error) {
-		(void)snprintf(table->type, sizeof(table->type), "%s", type);
+		(void)snprintf(table->type, sizeof(table->type), "%s",
+			       dm_is_mirror_type(type) ? "mirror" : type);
+		table->length_sectors += hidden_sectors(parameters);
 		(void)snprintf(table->parameters, sizeof(table->parameters), "%s", parameters);
 	}
 	dm_call_free(task);
@@ -114,13 +126,19 @@ static bool lacks_target(const char *type)
 	return lacks;
 }
 
+static const char *type_in_kernel(const struct dm_table *table)
+{
+	return mirror_line_is_of_target(table->parameters) ? DM_OWN_TARGET : table->type;
+}
+
 /* `tail`: the targets that are to follow, on the device with the number `zero`. */
 static int load_targets(const char *name, const struct dm_table *table, unsigned int tail,
 			const char *zero)
 {
 	struct dm_task *task = dm_call_by_name(DM_DEVICE_RELOAD, name);
-	uint64_t end = table->length_sectors;
-	bool is_set_up = task && dm_task_add_target(task, 0, end, table->type, table->parameters);
+	uint64_t end = table->length_sectors - hidden_sectors(table->parameters);
+	bool is_set_up =
+		task && dm_task_add_target(task, 0, end, type_in_kernel(table), table->parameters);
 
 	if (is_set_up && tail & TAIL_NO_DISCARD) {
 		is_set_up = dm_task_add_target(task, end, TAIL_SECTORS, NO_DISCARD_TARGET, zero);
@@ -187,7 +205,7 @@ int dm_table_load(const char *name, const struct dm_table *table)
 	if (table->has_tail && load_with_tail(name, table) == 0)
 		return 0;
 	error = load_targets(name, table, 0, NULL);
-	return error == -EINVAL && lacks_target(table->type) ? -ENOPKG : error;
+	return error == -EINVAL && lacks_target(type_in_kernel(table)) ? -ENOPKG : error;
 }
 
 /* A mirror with clogd's log loses the words sync and nosync. Other targets stay as they are. */
@@ -198,7 +216,7 @@ static int add_again(struct dm_task *load, uint64_t start, uint64_t length, cons
 	char text[MIRROR_LINE_SIZE];
 	int error;
 
-	if (strcmp(type, "mirror") == 0 && mirror_line_parse(parameters, &line) == 0) {
+	if (dm_is_mirror_type(type) && mirror_line_parse(parameters, &line) == 0) {
 		error = mirror_line_render(&line, line.devices_id, false, line.legs, line.leg_count,
 					   text);
 		if (error)

@@ -11,6 +11,10 @@
 
 #include "daemons/shared/dm/mirror_line.h"
 
+/*
+ * A table of the module's own target appears here as the kernel's mirror would have it: its type is "mirror", and its length includes
+ * the reserve (LOGARGS_RESERVE). Only the first word of its parameters tells the two apart.
+ */
 struct dm_table {
 	char type[32]; /* of the target; "" where there is no table */
 	uint64_t length_sectors;

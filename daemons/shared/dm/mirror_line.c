@@ -63,13 +63,19 @@ static int parse_log(struct words *words, struct mirror_line *line)
 
 size_t mirror_line_type_length(const char *parameters)
 {
-	static const char *const types[] = {MIRROR_LOG_OF_KERNEL, MIRROR_LOG_OF_MODULE};
+	static const char *const types[] = {MIRROR_LOG_OF_KERNEL, MIRROR_LOG_OF_MODULE,
+					    MIRROR_LOG_OF_TARGET};
 	size_t length = strcspn(parameters, " ");
 
 	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
 		if (length == strlen(types[i]) && memcmp(parameters, types[i], length) == 0)
 			return length;
 	return 0;
+}
+
+bool mirror_line_is_of_target(const char *parameters)
+{
+	return strncmp(parameters, MIRROR_LOG_OF_TARGET " ", sizeof(MIRROR_LOG_OF_TARGET)) == 0;
 }
 
 int mirror_line_parse(const char *parameters, struct mirror_line *line)
@@ -94,7 +100,8 @@ int mirror_line_parse(const char *parameters, struct mirror_line *line)
 			return -EINVAL;
 		line->legs[line->leg_count++] = leg;
 	}
-	if (line->leg_count < 2 || line->leg_count + line->spare_count > MIRROR_LEGS_MAX ||
+	if (line->leg_count < (mirror_line_is_of_target(parameters) ? 1 : 2) ||
+	    line->leg_count + line->spare_count > MIRROR_LEGS_MAX ||
 	    line->first_leg >= line->leg_count + line->spare_count)
 		return -EINVAL;
 	count = next_count(&words, MIRROR_LINE_WORDS);

@@ -2,7 +2,7 @@
 /*
  * The parameters of a mirror with a clustered log, as device-mapper has them:
  *
- *   <userspace | clogd> <count> <uuid> [integrated_flush] <clustered-disk DEVICE | clustered-core> <region size> [word...]
+ *   <userspace | clogd | target> <count> <uuid> [integrated_flush] <clustered-disk DEVICE | clustered-core> <region size> [word...]
  *       <legs> {DEVICE OFFSET}... [<count> feature...]
  *
  * Taken apart, and put together again with other legs. Text in, text out.
@@ -19,6 +19,8 @@
 /* The types of log, to the kernel: its own, and that of the module dm-log-clogd. */
 #define MIRROR_LOG_OF_KERNEL "userspace"
 #define MIRROR_LOG_OF_MODULE "clogd"
+/* In their place for the target of the module dm-clogd. That may have a single leg. */
+#define MIRROR_LOG_OF_TARGET "target"
 
 #define MIRROR_LINE_SIZE  2048 /* with NUL; what does not fit is refused */
 #define MIRROR_LINE_WORDS 64
@@ -51,6 +53,9 @@ struct mirror_line {
 /* How long the first word is, if it is such a log's; 0: it is another's. */
 size_t mirror_line_type_length(const char *parameters);
 
+/* They are those of the module's own target. */
+bool mirror_line_is_of_target(const char *parameters);
+
 /* 0, or -EINVAL when it is not such a line. `line` must not be copied: it points into itself. */
 int mirror_line_parse(const char *parameters, struct mirror_line *line);
 
@@ -64,7 +69,7 @@ int mirror_line_render(const struct mirror_line *line, uint32_t devices_id, bool
 		       char text[MIRROR_LINE_SIZE]);
 /*
  * The letters in a mirror's status, one for each leg in the order of its table: A alive, D a write failed, F a flush, S a
- * copy, R a read. False: it is no such status.
+ * copy, R a read; r a read of the own target, which goes on using that leg. False: it is no such status.
  */
 #define MIRROR_LETTERS_SIZE 32
 bool mirror_line_letters(const char *status, char letters[MIRROR_LETTERS_SIZE]);

@@ -99,10 +99,9 @@ struct stack_table split_mirror_reads(const struct legs_names *names,
 }
 
 /* dm-log-userspace-base.c prints that word if its request for the status gets an error, or no answer. */
-bool split_mirror_is_accepted(const struct legs_names *names)
+bool split_mirror_is_accepted(const char *name)
 {
 	struct dm_table status;
 
-	return dm_table_status(names->write, &status) == 0 &&
-	       !strstr(status.parameters, "COM_FAILURE");
+	return dm_table_status(name, &status) == 0 && !strstr(status.parameters, "COM_FAILURE");
 }

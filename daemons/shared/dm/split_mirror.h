@@ -18,7 +18,7 @@ int split_mirror_load_reads(const struct legs_names *names, uint64_t length_sect
  */
 struct stack_table split_mirror_reads(const struct legs_names *names,
 				      const struct mirror_line *writes);
-/* Of a labelled mirror: a daemon answers for the live table of the write device, and has not refused it. */
-bool split_mirror_is_accepted(const struct legs_names *names);
+/* Of a labelled mirror: a daemon answers for the live table of that write device, or own target, and has not refused it. */
+bool split_mirror_is_accepted(const char *name);
 
 #endif

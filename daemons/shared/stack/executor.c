@@ -39,7 +39,14 @@ static int need_zero_device(char number[DM_NUMBER_SIZE])
 	return error;
 }
 
-/* Returns their number. */
+static bool is_zero_device(const char *device)
+{
+	struct dm_state state;
+
+	return dm_table_state(LEGS_NOTHING, &state) == 0 && strcmp(state.number, device) == 0;
+}
+
+/* Returns their number. The device that stands in for a second leg is left out. */
 static size_t list_legs(const struct executor *executor, struct mirror_leg legs[MIRROR_LEGS_MAX])
 {
 	const struct legs_layout *layout = executor->layout;
@@ -47,7 +54,7 @@ static size_t list_legs(const struct executor *executor, struct mirror_leg legs[
 
 	for (size_t i = 0; i < count; i++)
 		legs[i] = executor->line->legs[layout ? layout->places[i] : i];
-	return count;
+	return !layout && count == 2 && is_zero_device(legs[1].device) ? 1 : count;
 }
 
 static int load_reads(const struct executor *executor, const struct stack_table *wanted)
@@ -59,22 +66,32 @@ static int load_reads(const struct executor *executor, const struct stack_table 
 	return split_mirror_load_reads(executor->names, wanted->length_sectors, legs, wanted->legs);
 }
 
-static int load_mirror(const struct executor *executor, const char *name, uint64_t length_sectors)
+static const char *log_type(const struct mirror_line *line, bool is_own_target)
 {
+	if (is_own_target)
+		return MIRROR_LOG_OF_TARGET;
+	return strcmp(line->type, MIRROR_LOG_OF_TARGET) == 0 ? MIRROR_LOG_OF_KERNEL : line->type;
+}
+
+static int load_mirror(const struct executor *executor, const char *name,
+		       const struct stack_table *wanted)
+{
+	/* The copy points into the executor's line. */
+	struct mirror_line line = *executor->line;
 	const struct legs_layout *layout = executor->layout;
-	struct dm_table table = {.type = "mirror", .length_sectors = length_sectors};
+	struct dm_table table = {.type = "mirror", .length_sectors = wanted->length_sectors};
 	struct mirror_leg legs[MIRROR_LEGS_MAX];
 	size_t count = list_legs(executor, legs);
 	char zero[DM_NUMBER_SIZE];
 	int error = 0;
 
-	if (count == 1) {
+	line.type = log_type(&line, wanted->is_own_target);
+	if (count == 1 && !wanted->is_own_target) {
 		error = need_zero_device(zero);
 		legs[count++] = (struct mirror_leg){.device = zero, .offset = "0"};
 	}
 	if (!error)
-		error = mirror_line_render(executor->line,
-					   layout ? layout->devices_id : executor->line->devices_id,
+		error = mirror_line_render(&line, layout ? layout->devices_id : line.devices_id,
 					   layout && layout->log_in_memory, legs, count,
 					   table.parameters);
 	return error ? error : dm_table_load(name, &table);
@@ -92,7 +109,7 @@ static int load(const struct executor *executor, struct stack_step step)
 	if (table.target == STACK_DELAY)
 		return split_mirror_load_top(executor->names, table.length_sectors);
 	return table.target == STACK_READS ? load_reads(executor, &table)
-					   : load_mirror(executor, name, table.length_sectors);
+					   : load_mirror(executor, name, &table);
 }
 
 /* --- steps --- */
@@ -114,7 +131,7 @@ static int perform(struct executor *executor, struct stack_step step)
 	case STACK_RESUME:
 		if (is_top && executor->wanted.goal == STACK_GOAL_START)
 			return dm_top_start(name, &executor->udev_cookie);
-		if (step.needs_accepted_table && !split_mirror_is_accepted(executor->names))
+		if (step.needs_accepted_table && !split_mirror_is_accepted(executor->names->write))
 			return -EAGAIN;
 		return dm_table_resume(name, !is_top);
 	case STACK_CLEAR:

@@ -181,10 +181,10 @@ static bool leave_reads_to_clogd(const struct legs_names *names, const char *uui
 	bool is_left;
 
 	activity_begin("find out whether clogd has accepted its table");
-	if (split_mirror_is_accepted(names))
+	if (split_mirror_is_accepted(names->write))
 		return false;
 	change_note_begin(uuid, 0);
-	is_left = !split_mirror_is_accepted(names);
+	is_left = !split_mirror_is_accepted(names->write);
 	if (!is_left)
 		change_note_end(uuid);
 	return is_left;
@@ -197,11 +197,29 @@ static int check_resumed(const char *name)
 	return dm_table_state(name, &state) == 0 && state.suspended ? -EBUSY : 0;
 }
 
+static int check_accepted(const char *name)
+{
+	return split_mirror_is_accepted(name) ? 0 : -EBUSY;
+}
+
+static bool has_own_target(const struct executor *executor)
+{
+	return executor->wanted.tables[STACK_TOP].is_own_target;
+}
+
+/* Whether reads still wait after some time. udev would wait for them. */
+static bool holds_reads(const struct executor *executor)
+{
+	return has_own_target(executor)
+		       ? repeat_while_busy(check_accepted, executor->names->user, STACK_HELPER_S)
+		       : repeat_while_busy(check_resumed, executor->names->read, STACK_HELPER_S);
+}
+
 static int start_stack(struct executor *executor)
 {
 	int error = executor_run(executor);
 
-	if (error)
+	if (error || has_own_target(executor))
 		return error;
 	executor->wanted.holds_reads = leave_reads_to_clogd(executor->names, executor->line->uuid);
 	executor->barrier = STACK_BARRIER_OPEN;
@@ -230,6 +248,7 @@ int labelled_device_create(const char *name, const struct labelled_start *start)
 	record_line_make(&settings, &start->disks, &line);
 	mirror_line_put_first(&line, start->first_leg < line.leg_count ? start->first_leg : 0);
 	line.is_nosync = start->is_nosync;
+	executor.wanted.tables[STACK_TOP].is_own_target = access(KERNEL_TARGET_PATH, F_OK) == 0;
 	executor.observed.reserved_sectors = mirror_line_reserved_sectors(&line);
 	executor.observed.agreed_sectors = start->disks.list.shape.size_sectors;
 	/* Somebody may have removed only the top device. */
@@ -241,8 +260,7 @@ int labelled_device_create(const char *name, const struct labelled_start *start)
 		(void)remove_stack(&names);
 	close(lock);
 	activity_begin("have udev read %s", name);
-	dm_top_await_udev(executor.udev_cookie,
-			  repeat_while_busy(check_resumed, names.read, STACK_HELPER_S) != 0);
+	dm_top_await_udev(executor.udev_cookie, !error && holds_reads(&executor));
 	activity_begin("%s", last_step);
 	return error;
 }

@@ -35,7 +35,8 @@ class Lab:
                  build: str = ".", debian: bool = False, kernel_log: str = "userspace", san: San | None = None,
                  linux: DebianKernel | None = None, bus: Bus | None = None, thin: Sequence[str] = ()) -> None:
         """`build` is where clogd and clogctl are found; `debian` makes the nodes whole Debian systems; `kernel_log` is
-        the kernel's type of the mirrors' logs, where a scenario does not name it. With `linux` the nodes run that kernel in
+        the kernel's type of the mirrors' logs, where a scenario does not name it; "target" is "clogd", and gives
+        labelled mirrors the own target. With `linux` the nodes run that kernel in
         QEMU, and have their disks on `bus`."""
         prepare_modules()
         if linux and is_emulated():
@@ -51,7 +52,8 @@ class Lab:
         self.linux = linux
         self.bus = bus or Bus.VIRTIO
         self.debian = "" if not debian else system_disk(linux) if linux else san_tree() if san else tree()
-        self.kernel_log = kernel_log
+        self.has_own_target = kernel_log == "target"
+        self.kernel_log = "clogd" if self.has_own_target else kernel_log
         self.disks = Disks(rundir, disks or DEFAULT_DISKS, thin)
         self.san = san
         self.attached_disks = [disk for disk in self.disks.names if not san or disk not in san.disks]

@@ -18,7 +18,7 @@ from .programs.dm import DeviceMapper
 from .programs.fio import FioHandle, FioResult, fio_command
 from .programs.gfs2 import Gfs2
 from .programs.initiator import Initiator
-from .programs.kernel_module import load_module
+from .programs.kernel_module import load_module, load_target
 from .programs.lvm import Lvm
 from .programs.pacemaker import Pacemaker
 from .programs.released import TODAY
@@ -83,6 +83,8 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
         self.kernel.wait_ready()
         if self.lab.kernel_log == "clogd":
             load_module(self.lab, [self])
+        if self.lab.has_own_target:
+            load_target(self.lab, [self])
 
     def power_off(self) -> None:
         super().power_off()

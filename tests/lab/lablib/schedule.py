@@ -12,16 +12,17 @@ from .host.qemu import Bus
 from .scenario import Needs, Scenario
 
 PROCESSES = multiprocessing.get_context("fork")
+MODULE_WORDS = {"userspace": [], "clogd": ["module"], "target": ["target"]}
 
 
 @dataclasses.dataclass(frozen=True)
 class Platform:
     """What the nodes run."""
     kernel: str = ""                # a version of Debian's kernel, in QEMU; else User-Mode Linux
-    kernel_log: str = "userspace"   # "clogd" with the module
+    kernel_log: str = "userspace"   # "clogd" with the module dm-log-clogd, "target" with dm-clogd too
 
     def words(self) -> list[str]:
-        return [*([f"Linux {self.kernel}"] if self.kernel else []), *(["module"] if self.kernel_log == "clogd" else [])]
+        return [*([f"Linux {self.kernel}"] if self.kernel else []), *MODULE_WORDS[self.kernel_log]]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -56,7 +57,7 @@ def plan(scenarios: Sequence[Scenario], platforms: Sequence[Platform], nodes: in
     """Those that can share a lab side by side, else as registered."""
     runs = [Run(scenario, dataclasses.replace(scenario.needs, nodes=scenario.needs.nodes or nodes), platform)
             for platform in platforms for scenario in scenarios for _ in range(scenario.runs(effort))
-            if not (_is_blind_to_module(scenario) and platform.kernel_log == "clogd" and Platform(platform.kernel) in platforms)]
+            if not (_is_blind_to_module(scenario) and platform.kernel_log != "userspace" and Platform(platform.kernel) in platforms)]
     labs = list(dict.fromkeys(run.lab for run in runs))
     runs.sort(key=lambda run: labs.index(run.lab))
     return runs

@@ -32,7 +32,7 @@ static uint16_t read_errors(const char *mirror)
 	if (error || !mirror_line_letters(status.parameters, letters))
 		return 0;
 	for (size_t i = 0; i < MIRROR_LEGS_MAX && letters[i]; i++)
-		if (letters[i] != 'A')
+		if (letters[i] != 'A' && letters[i] != 'r')
 			errors |= (uint16_t)(1U << i);
 	return errors;
 }

@@ -245,6 +245,8 @@ static bool note_if_running_mirror(void *context, const char *device)
 	if (!*found && !block_tree_is_suspended(device) && find_name(device, name)) {
 		char *table = read_line(DM_DEVICE_TABLE, name, "mirror");
 
+		if (!table)
+			table = read_line(DM_DEVICE_TABLE, name, DM_OWN_TARGET);
 		*found = table != NULL;
 		free(table);
 	}

@@ -20,6 +20,7 @@ struct change {
 	struct helper_legs *answer;
 	struct legs_mirror mirror;
 	struct executor executor;
+	enum { FORM_STAYS, FORM_OWN_TARGET, FORM_SPLIT } form;
 };
 
 /* Returns `error`, which is that of the present activity. The daemon explains some errors better, and gives their remedy. */
@@ -82,7 +83,10 @@ static int observe(struct change *change)
 	executor->names = &mirror->names;
 	executor->layout = request->has_layout ? &request->layout : NULL;
 	executor->line = request->has_layout ? &mirror->configured : &mirror->live;
-	executor->wanted = stack_wanted(executor->layout, &executor->observed);
+	executor->wanted =
+		change->form == FORM_STAYS
+			? stack_wanted(executor->layout, &executor->observed)
+			: stack_wanted_form(change->form == FORM_OWN_TARGET, &executor->observed);
 	return 0;
 }
 
@@ -222,4 +226,22 @@ int change_resume(const struct legs_request *request, struct helper_legs *answer
 	activity_begin("write its labels");
 	error = explain(&change, leg_labels_secure(request));
 	return error ? error : run(&change);
+}
+
+/* No barrier is needed, because the legs stay the same. If this is interrupted, the daemon finds the note, and ends the change. */
+int change_form(const struct legs_request *request, bool has_own_target)
+{
+	struct helper_legs answer = {0};
+	struct change change = {.request = request,
+				.answer = &answer,
+				.form = has_own_target ? FORM_OWN_TARGET : FORM_SPLIT};
+	int error = find(&change);
+
+	if (!error)
+		error = run(&change);
+	change.executor.barrier = STACK_BARRIER_OPEN;
+	if (!error)
+		error = run(&change);
+	return !error && stack_is_split(&change.executor.observed) == has_own_target ? -EBUSY
+										     : error;
 }

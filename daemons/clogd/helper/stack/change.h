@@ -10,5 +10,7 @@
 
 int change_prepare(const struct legs_request *request, struct helper_legs *answer);
 int change_resume(const struct legs_request *request, struct helper_legs *answer);
+/* Gives a labelled mirror the module's own target, or splits it. The caller holds the locks of its devices. */
+int change_form(const struct legs_request *request, bool has_own_target);
 
 #endif

@@ -31,8 +31,9 @@ static struct device_entry last_known(const struct helper_request *request)
 /* Tries the last known device number first, and then searches all devices. */
 static int locate(struct device_entry *entry)
 {
-	return entry->major_number && device_dm_has_log(entry) ? 0
-							       : device_dm_find(entry->uuid, entry);
+	return entry->major_number && device_dm_read_log(entry)
+		       ? 0
+		       : device_dm_find(entry->uuid, entry);
 }
 
 /*
@@ -58,7 +59,7 @@ void device_actions_protect(void)
 
 /*
  * The lower device of a split mirror (legs_plan.h) must not stay suspended: the top device could never take another
- * table, because it first waits for its I/O in flight.
+ * table, because it first waits for its I/O in flight. The own target need not: it holds all I/O while its table is refused.
  */
 static int check_may_suspend(const struct device_entry *entry)
 {
@@ -67,7 +68,7 @@ static int check_may_suspend(const struct device_entry *entry)
 
 	if (error || state.suspended || state.has_inactive_table)
 		return error;
-	if (state.is_internal)
+	if (state.is_internal || strcmp(entry->kernel_log, MIRROR_LOG_OF_TARGET) == 0)
 		return -EOPNOTSUPP;
 	return system_disk_is("/proc/self/mountinfo", "/sys", entry->major_number,
 			      entry->minor_number)

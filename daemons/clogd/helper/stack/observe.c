@@ -21,6 +21,7 @@ static struct stack_table describe(const char *uuid, const struct dm_table *tabl
 		return described;
 	described.target = STACK_MIRROR;
 	described.devices_id = line.devices_id;
+	described.is_own_target = mirror_line_is_of_target(table->parameters);
 	described.spares = (uint8_t)line.spare_count;
 	return described;
 }

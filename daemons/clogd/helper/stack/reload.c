@@ -5,9 +5,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/clogd/helper/stack/change.h"
 #include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/device_lock.h"
 #include "daemons/shared/files/change_note.h"
+#include "daemons/shared/paths.h"
 #include "daemons/shared/stack/executor.h"
 
 static int check_idle(const char *name)
@@ -51,28 +53,52 @@ int reload_with_locks(const struct device_entry *entry, reload_function *functio
 	return error;
 }
 
-static int change_kernel_log(const void *type, const struct device_entry *entry,
+struct tuning {
+	const struct own_record *record;
+	bool uses_module;
+};
+
+/* A labelled mirror gets the own target where that is loaded. The kernel loads dm-log-clogd by itself. */
+static const char *choose_log(const struct mirror_line *line, bool uses_module)
+{
+	if (!uses_module)
+		return MIRROR_LOG_OF_KERNEL;
+	return mirror_line_has_word(line, LOGARGS_LABELLED) && access(KERNEL_TARGET_PATH, F_OK) == 0
+		       ? MIRROR_LOG_OF_TARGET
+		       : MIRROR_LOG_OF_MODULE;
+}
+
+static int change_kernel_log(const void *context, const struct device_entry *entry,
 			     const struct legs_names *names, bool is_split)
 {
+	const struct tuning *tuning = context;
+	const struct legs_request request = {.uuid = entry->uuid, .record = *tuning->record};
 	struct mirror_line line;
 	struct dm_table table;
+	const char *type;
 	int error = dm_table_read(entry->name, false, &table);
 
 	(void)names, (void)is_split;
 	if (!error)
 		error = mirror_line_parse(table.parameters, &line);
-	if (error || strcmp(line.type, type) == 0)
+	if (error)
 		return error;
+	type = choose_log(&line, tuning->uses_module);
+	if (strcmp(line.type, type) == 0)
+		return 0;
 	/* The kernel would forget an error that clogd has yet to act on. */
 	if (device_dm_errors(entry))
 		return -EBUSY;
+	if (mirror_line_is_of_target(table.parameters) || strcmp(type, MIRROR_LOG_OF_TARGET) == 0)
+		return change_form(&request, tuning->uses_module);
 	line.type = type;
 	error = mirror_line_render(&line, line.devices_id, false, line.legs, line.leg_count,
 				   table.parameters);
 	return error ? error : executor_renew(entry->name, STACK_GOAL_RELOAD, &table);
 }
 
-int reload_with_kernel_log(const struct device_entry *entry, const char *type)
+int reload_with_module(const struct device_entry *entry, const struct own_record *record,
+		       bool uses_module)
 {
-	return reload_with_locks(entry, change_kernel_log, type);
+	return reload_with_locks(entry, change_kernel_log, &(struct tuning){record, uses_module});
 }

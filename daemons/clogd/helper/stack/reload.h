@@ -5,13 +5,16 @@
 
 #include "daemons/shared/dm/legs_plan.h"
 
+struct own_record;
+
 /* `entry` has the mirror target. */
 typedef int reload_function(const void *context, const struct device_entry *entry,
 			    const struct legs_names *names, bool is_split);
 /* Calls the function while the mirror's devices are locked and idle. -EBUSY: they are not. */
 int reload_with_locks(const struct device_entry *entry, reload_function *function,
 		      const void *context);
-/* Gives the mirror that type of log (mirror_line.h). -EINVAL: the kernel does not have it. */
-int reload_with_kernel_log(const struct device_entry *entry, const char *type);
+/* Makes the mirror use the kernel module, or stop using it. -EINVAL: the kernel does not have it. */
+int reload_with_module(const struct device_entry *entry, const struct own_record *record,
+		       bool uses_module);
 
 #endif

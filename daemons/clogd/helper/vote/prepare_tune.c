@@ -10,7 +10,6 @@
 #include "daemons/clogd/helper/stack/reload.h"
 #include "daemons/shared/client/json_read.h"
 #include "daemons/shared/clock.h"
-#include "daemons/shared/dm/mirror_line.h"
 #include "daemons/shared/labels/device_find.h"
 #include "daemons/shared/paths.h"
 #include "daemons/shared/start/labelled_list.h"
@@ -37,7 +36,8 @@ static bool set_reads(const char *uuid, bool is_spread, struct vote *vote)
 	return labelled_tell_daemon("keep", uuid) || vote_refuse(vote, "its clogd does not answer");
 }
 
-static bool set_module(const struct device_entry *entry, bool is_used, struct vote *vote)
+static bool set_module(const struct device_entry *entry, const struct own_record *record,
+		       bool is_used, struct vote *vote)
 {
 	int error = -EBUSY;
 
@@ -45,14 +45,14 @@ static bool set_module(const struct device_entry *entry, bool is_used, struct vo
 	device_actions_protect();
 	for (int i = 0; i < TRIES && error == -EBUSY; i++) {
 		clock_pause_ms(i ? PAUSE_MS : 0);
-		error = reload_with_kernel_log(entry, is_used ? MIRROR_LOG_OF_MODULE
-							      : MIRROR_LOG_OF_KERNEL);
+		error = reload_with_module(entry, record, is_used);
 	}
 	if (error == -EBUSY)
 		return vote_refuse(vote, "the mirror is suspended there, or its legs are being "
 					 "changed: try again");
 	/* The kernel has tried to load it. */
-	if (error && is_used && access(KERNEL_MODULE_PATH, F_OK) != 0)
+	if (error && is_used && access(KERNEL_MODULE_PATH, F_OK) != 0 &&
+	    access(KERNEL_TARGET_PATH, F_OK) != 0)
 		return vote_refuse(vote, "it cannot load the module dm-log-clogd: install the "
 					 "package clogd-dkms there, and the kernel's headers");
 	return !error || vote_refuse(vote, "it cannot reload the mirror: %s", strerror(-error));
@@ -71,5 +71,5 @@ bool prepare_tune(const struct prepare_request *request, struct vote *vote)
 	    !set_reads(entry.uuid, json_flag(task, TUNE_TASK_SPREAD), vote))
 		return false;
 	return !json_member(task, TUNE_TASK_MODULE) ||
-	       set_module(&entry, json_flag(task, TUNE_TASK_MODULE), vote);
+	       set_module(&entry, request->record, json_flag(task, TUNE_TASK_MODULE), vote);
 }

@@ -132,7 +132,7 @@ class DeviceMapper:
 
     def dm_fail_a_write(self, name: str, disk: str, mirror: str) -> None:
         """Fails writes until the mirror above, or clogd's device for it, has met that. clogd changes no table meanwhile."""
-        has_met = f"dmsetup status --target mirror | grep -qE '^{mirror}(-clogd-write)?: .* 1 [A-Z]*D[A-Z]* '"
+        has_met = f"dmsetup status | grep -qE '^{mirror}(-clogd-write)?: .* 1 [A-Z]*D[A-Z]* '"
         self.run(f"{table_lock(mirror)} {becoming(name, self._unwritable(disk))} && until {has_met}; do :; done && "
                  f"{becoming(name, self._linear(disk))}")
 
@@ -196,7 +196,7 @@ class DeviceMapper:
         while True:
             line = self.dm_status(name, max(1.0, until - time.monotonic()))
             # While a leg lacks data, clogd may have the mirror below this device.
-            status = parse_mirror_status(line) if " mirror " in line else None
+            status = parse_mirror_status(line) if " delay " not in line else None
             if status and status.is_in_sync:
                 return status
             if time.monotonic() > until:

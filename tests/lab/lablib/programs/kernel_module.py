@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The kernel module dm-log-clogd (module/), built for the lab's nodes.
+"""The kernel modules dm-log-clogd and dm-clogd (module/), built for the lab's nodes.
 
 User-Mode Linux has no package of headers. Its sources, of the very same version and with its own configuration, are
 prepared once a machine, and kept.
@@ -76,6 +76,16 @@ def build_module(lab, source: str = SOURCE, name: str = "dm-log-clogd") -> str:
                      KERNEL_TREE or made_once(f"linux-{kernel_version()}", _prepare))
         os.rename(os.path.join(work, "dm-log-clogd.ko"), module)
     return module
+
+
+def load_target(lab, nodes: Sequence) -> None:
+    """Loads dm-clogd, with which labelled mirrors get the own target."""
+    path = os.path.join(build_module(lab).removesuffix(".ko"), "dm-clogd.ko")
+    lab.each(lambda node: node.run(f"grep -q ^dm_clogd /proc/modules || insmod {path}"), nodes)
+
+
+def unload_target(lab, nodes: Sequence) -> None:
+    lab.each(lambda node: node.run("! grep -q ^dm_clogd /proc/modules || rmmod dm_clogd"), nodes)
 
 
 def load_module(lab, nodes: Sequence) -> None:

@@ -3,6 +3,7 @@
 from typing import NamedTuple, Sequence
 
 CLUSTERED = ("clustered-disk", "clustered-core")
+MIRROR_TARGETS = ("mirror", "clogd")
 WITH_DEVICE = ("clustered-disk", "disk")
 
 
@@ -39,7 +40,7 @@ def mirror_table(length: int, log: str, legs: Sequence[str], features: str = "")
 def parse_mirror_status(line: str) -> MirrorStatus:
     """Of the form: 0 131072 mirror 2 98:0 98:16 128/128 1 AA 3 clustered-disk 98:32 A"""
     words = line.split()
-    if len(words) < 4 or words[2] != "mirror":
+    if len(words) < 4 or words[2] not in MIRROR_TARGETS:
         raise ValueError(f"not a mirror's status: {line!r}")
     count = int(words[3])
     devices, rest = words[4:4 + count], words[4 + count:]
