@@ -133,7 +133,6 @@
 	BUG(NO_RING, "no-ring", "all records go into the same block of a label")                   \
 	BUG(READ_ANY_LEG, "read-any-leg", "a mirror starts with reads from legs that lack data")   \
 	BUG(TARGET_NO_LEASE, "target-no-lease", "the target uses its marks without quorum")        \
-	BUG(TARGET_OLD_MARKS, "target-old-marks", "or after the daemon has withdrawn them")        \
 	BUG(TARGET_WRITES_IN_COPY, "target-writes-in-copy", "it writes a region that it copies")   \
 	BUG(TARGET_COPIES_AT_ONCE, "target-copies-at-once", "or copies one that it writes")        \
 	BUG(TARGET_CLEARS_EARLY, "target-clears-early", "it ends a mark before the writes have")   \

@@ -8,10 +8,8 @@ static void take_orders(struct target *target, uint32_t orders, uint64_t asked_m
 	bool may_reuse = orders & ORDER_REUSE_MARKS;
 
 	if (!may_reuse && target->orders & ORDER_REUSE_MARKS) {
-		if (!PLANTED(TARGET_OLD_MARKS)) {
-			mark_table_close_idle(&target->regions, 0, 0, target->epoch);
-			mark_table_close_idle(&target->extents, 0, 0, target->epoch);
-		}
+		mark_table_close_idle(&target->regions, 0, 0, target->epoch);
+		mark_table_close_idle(&target->extents, 0, 0, target->epoch);
 		host_wake(target, TARGET_JOB_MARKS, 0);
 		/* That may have been all that the daemon wanted. */
 		host_wake(target, TARGET_JOB_ORDERS, 0);

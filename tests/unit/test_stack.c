@@ -28,6 +28,7 @@ static const struct legs_layout without_log = {9, .count = 2, .complete = 2, .pl
 #define DEVICE(...)     {.exists = true, __VA_ARGS__}
 #define STOPPED(...)    {.exists = true, .suspended = true, __VA_ARGS__}
 #define LABELLED(id, reads) .devices = {DEVICE(.live = DELAY), DEVICE(.live = reads), DEVICE(.live = MIRROR(id))}
+#define OWN(id)         MIRROR(id, .is_own_target = true)
 #define GROWN           .agreed_sectors = 2ULL * LENGTH
 #define LOWER(id)       DEVICE(.live = LINEAR), DEVICE(.live = MIRROR(id))
 /* Loaded and suspended for the layout `resyncing`. */
@@ -39,6 +40,9 @@ static const struct legs_layout without_log = {9, .count = 2, .complete = 2, .pl
 #define LOWER_RESUMES   "resume write, resume read, done"
 #define ONLY_READS      "load read, resume read, done"
 #define JOIN_RESUMES    "resume top, remove write, remove read, done"
+
+/* Layouts that stand for a change to the own target, and from it. */
+static const struct legs_layout to_own_target, from_own_target;
 
 static const struct example {
 	const char *name;
@@ -140,6 +144,12 @@ static const struct example {
 	{"labelled, reload", {LABELLED(1, READS(2)), .readable_legs = 1}, NULL,
 	 "load write, suspend write, barrier", .second_half = "resume write, done"},
 
+	{"own target, in place", {.devices = {DEVICE(.live = OWN(1))}, .readable_legs = 2, .read_position = 1}, &whole, .first_half = "done"},
+	{"own target, a leg fails", {.devices = {DEVICE(.live = OWN(1))}, .readable_legs = 1}, &one_leg,
+	 "load top, suspend top, barrier", .second_half = "resume top, done"},
+	{"own target, the first leg is absent", {.devices = {DEVICE(.live = OWN(1))}, .readable_legs = 1, .unusable = 3}, &one_leg,
+	 "suspend top, barrier", .second_half = "replaced"},
+
 	{"reloaded by hand", {.devices = {DEVICE(.live = LONGER), LOWER(7)}}, &resyncing,
 	 "remove write, remove read, " SPLIT_STEPS, .second_half = SPLIT_RESUMES},
 	{"reloaded by hand during a change", {.devices = {DEVICE(.live = LONGER), LOWER_PREPARED}, .is_changing = true}, &resyncing,
@@ -193,7 +203,10 @@ static struct stack_step run(struct example *example, enum stack_barrier barrier
 			     char trace[TRACE_SIZE])
 {
 	struct stack_observed *observed = &example->observed;
-	struct stack_wanted wanted = stack_wanted(example->layout, observed);
+	struct stack_wanted wanted =
+		example->layout == &to_own_target || example->layout == &from_own_target
+			? stack_wanted_form(example->layout == &to_own_target, observed)
+			: stack_wanted(example->layout, observed);
 	struct stack_step step;
 
 	*trace = '\0';
@@ -263,6 +276,7 @@ static void change_to(struct example *example, const struct legs_layout *layout)
 		assert_int_equal(device->live.target, wanted.tables[role].target);
 		assert_int_equal(device->live.devices_id, wanted.tables[role].devices_id);
 		assert_int_equal(device->live.length_sectors, wanted.tables[role].length_sectors);
+		assert_int_equal(device->live.is_own_target, wanted.tables[role].is_own_target);
 		assert_int_equal(device->live.legs, wanted.tables[role].legs);
 		assert_int_equal(device->loaded.target, STACK_NO_TABLE);
 		assert_false(device->suspended);
@@ -308,6 +322,73 @@ static void any_layout_is_reached_from_any_interrupted_change(void **state)
 				interrupt_and_change(layouts[from], layouts[first], layouts[second],
 						     2ULL * LENGTH);
 			}
+}
+
+static struct example change_of_form(bool gets_own_target)
+{
+	struct example example = {.name = gets_own_target ? "to the own target"
+							  : "from the own target",
+				  .observed = {.devices = {DEVICE(.live = OWN(1))},
+					       .readable_legs = 1,
+					       .reserved_sectors = 8},
+				  .layout = gets_own_target ? &to_own_target : &from_own_target};
+	const struct stack_device split[] = {
+		DEVICE(.live = {STACK_DELAY, .length_sectors = LENGTH - 8}), LOWER(1)};
+
+	if (gets_own_target)
+		memcpy(example.observed.devices, split, sizeof(split));
+	return example;
+}
+
+static void a_mirror_changes_to_the_own_target_and_back(void **state)
+{
+	struct example example = change_of_form(true);
+	const struct stack_table *top = &example.observed.devices[STACK_TOP].live;
+
+	(void)state;
+	check_half(&example, STACK_BARRIER_CLOSED,
+		   "load top, suspend top 20 s, suspend write, barrier");
+	check_half(&example, STACK_BARRIER_OPEN, JOIN_RESUMES);
+	assert_true(top->is_own_target);
+	assert_int_equal(top->length_sectors, LENGTH);
+
+	example.layout = &from_own_target;
+	check_half(&example, STACK_BARRIER_CLOSED, SPLIT_STEPS);
+	check_half(&example, STACK_BARRIER_OPEN, SPLIT_RESUMES);
+	assert_false(top->is_own_target ||
+		     example.observed.devices[STACK_WRITE].live.is_own_target);
+	assert_int_equal(top->length_sectors, LENGTH - 8);
+}
+
+static void writes_that_are_held_keep_a_mirror_split(void **state)
+{
+	struct example example = change_of_form(true);
+
+	(void)state;
+	example.failing = STACK_SUSPEND;
+	example.error = -ETIMEDOUT;
+	check_half(&example, STACK_BARRIER_CLOSED,
+		   "load top, suspend top 20 s, clear top, load write, suspend write, barrier");
+	assert_false(example.observed.devices[STACK_WRITE].loaded.is_own_target);
+	check_half(&example, STACK_BARRIER_OPEN, "resume write, done");
+}
+
+static void any_layout_is_reached_from_any_interrupted_change_of_form(void **state)
+{
+	const struct legs_layout *layouts[] = {&whole, &one_leg, &resyncing};
+
+	(void)state;
+	for (size_t layout = 0; layout < ARRAY_SIZE(layouts); layout++)
+		for (int i = 0; i < 4 * STEPS_MAX; i++) {
+			struct example example = change_of_form(i % 2);
+			int steps = i / 2;
+			char trace[TRACE_SIZE];
+
+			(void)run(&example, STACK_BARRIER_CLOSED, steps, trace);
+			if (steps >= STEPS_MAX)
+				(void)run(&example, STACK_BARRIER_OPEN, steps - STEPS_MAX, trace);
+			change_to(&example, layouts[layout]);
+		}
 }
 
 static void all_devices_get_the_length_that_users_see(void **state)
@@ -394,6 +475,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_steps_are_as_listed),
 		cmocka_unit_test(any_layout_is_reached_from_any_interrupted_change),
+		cmocka_unit_test(a_mirror_changes_to_the_own_target_and_back),
+		cmocka_unit_test(writes_that_are_held_keep_a_mirror_split),
+		cmocka_unit_test(any_layout_is_reached_from_any_interrupted_change_of_form),
 		cmocka_unit_test(all_devices_get_the_length_that_users_see),
 		cmocka_unit_test(the_reserve_stays_hidden_when_the_mirror_grows),
 		cmocka_unit_test(a_short_table_has_the_wrong_form),

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <string.h>
 
 #include "module/target/host.h"
 #include "module/target/questions.h"
@@ -362,6 +363,8 @@ void own_target_presuspend(struct own_target *own)
 
 void own_target_postsuspend(struct own_target *own)
 {
+	/* Nothing can be written any more, and the jobs may take long to end. */
+	memset(own->set->log->promised, 0, sizeof(own->set->log->promised));
 	target_end_suspend(&own->target);
 	(void)kernel_log_postsuspend(own->set->log);
 }

@@ -89,6 +89,7 @@ const struct story *scenarios_at(size_t index)
 		{command_stories, command_story_count},
 		{paused_stories, paused_story_count},
 		{quorum_stories, quorum_story_count},
+		{target_stories, target_story_count},
 		{wide_stories, wide_story_count},
 		{silent_stories, silent_story_count},
 		{sector_stories, sector_story_count},

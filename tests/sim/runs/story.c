@@ -282,9 +282,7 @@ void story_break_log(struct world *world)
 
 bool story_is_copying(struct world *world, uint32_t node, uint32_t region)
 {
-	const struct region *entry = story_device(world, node)->live->hash.regions[region];
-
-	return entry && entry->state == REGION_RECOVERING;
+	return mirror_set_is_copying(story_device(world, node)->live, region);
 }
 
 uint32_t story_begin_slow_copy(struct world *world, uint32_t region)

@@ -143,6 +143,10 @@ extern const size_t label_story_count;
 extern const struct story changed_disk_stories[];
 extern const size_t changed_disk_story_count;
 
+/* target_stories.c */
+extern const struct story target_stories[];
+extern const size_t target_story_count;
+
 /* wide_stories.c */
 extern const struct story wide_stories[];
 extern const size_t wide_story_count;

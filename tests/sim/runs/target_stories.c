@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Stories about labelled mirrors with the module's own target. */
+#include <errno.h>
+
+#include "tests/sim/checks/check.h"
+#include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/node/node.h"
+#include "tests/sim/runs/run.h"
+#include "tests/sim/runs/story.h"
+#include "tests/sim/shared/mirror.h"
+#include "tests/sim/world.h"
+
+#define NODES          3
+#define EXTENT_REGIONS 8
+
+static const struct target *target_of(struct world *world, uint32_t node)
+{
+	return own_target_state(story_device(world, node)->live->own);
+}
+
+/* --- marks --- */
+
+static void tell_target_loses_quorum(struct world *world)
+{
+	story_start(world);
+	story_start_endless_writer(world, 3, REGION(5), 20 * US_PER_MS);
+	story_run_ms(world, 1000);
+	story_expect(world, world->counts.of[COUNT_KEPT_MARKS] > 20, "writes reuse their mark");
+	bus_partition(&world->bus, NODE_BIT(3));
+	story_run_ms(world, 10000);
+	run_converge(world);
+}
+
+/* More regions than the simulated target has places for, so marks end while their writes are under way. */
+static void tell_target_runs_out_of_places(struct world *world)
+{
+	struct story_io *writes[60];
+
+	story_start_fenced(world);
+	for (uint32_t round = 0; round < BLOCKS_PER_REGION; round++) {
+		for (uint32_t i = 0; i < 60; i++)
+			writes[i] = story_start_write(world, 1, REGION(i * 7 % 60) + round);
+		for (uint32_t i = 0; i < 60; i++)
+			story_wait(writes[i], 5000);
+	}
+	run_converge(world);
+}
+
+/* The marks of the first regions are replaced by the extent. They would have ended long before the extent does. */
+static void tell_target_borrows_extent(struct world *world)
+{
+	static const uint32_t scattered[] = {7, 4, 2, 6, 0, 5, 1, 3};
+
+	story_start_fenced(world);
+	for (size_t i = 0; i < EXTENT_REGIONS && !world->counts.of[COUNT_EXTENTS]; i++) {
+		story_write(world, 1, REGION(scattered[i]));
+		story_run_ms(world, i < 2 ? 0 : 50);
+	}
+	story_expect(world, world->counts.of[COUNT_EXTENTS] > 0, "an extent is borrowed");
+	for (uint32_t i = 0; i < 40; i++) {
+		story_write(world, 1, REGION(3));
+		story_run_ms(world, 500);
+	}
+	story_write(world, 1, REGION(7));
+	run_converge(world);
+}
+
+/* --- resyncs --- */
+
+static void lose_writer_of(struct world *world, uint32_t region)
+{
+	story_start_endless_writer(world, 3, REGION(region), 0);
+	story_run_ms(world, 1000);
+	node_power_off(world->nodes[3]);
+	STORY_AWAIT(world, !check_all_resynced(world));
+}
+
+static void tell_idle_target_resyncs(struct world *world)
+{
+	uint64_t suspends, copies;
+
+	story_start_fenced(world);
+	story_run_ms(world, 20000);
+	suspends = world->counts.of[COUNT_SUSPENDS];
+	copies = story_count_copies(world);
+	lose_writer_of(world, 5);
+	STORY_AWAIT(world, story_count_copies(world) > copies && check_all_resynced(world));
+	story_expect(world, world->counts.of[COUNT_SUSPENDS] == suspends, "no node is suspended");
+	run_converge(world);
+}
+
+/* Node 1 writes without a pause, so only that node can copy the region. */
+static void tell_target_copies_what_it_writes(struct world *world)
+{
+	story_start_fenced(world);
+	world->settings.leg_delay_us = 20000;
+	world->settings.copy_stall_us = 100 * US_PER_MS;
+	for (uint32_t block = 1; block < BLOCKS_PER_REGION; block++)
+		story_start_endless_writer(world, 1, REGION(5) + block, 0);
+	for (int round = 0; round < 5 && !world->failed; round++) {
+		uint64_t copies = story_count_copies(world);
+
+		lose_writer_of(world, 5);
+		STORY_AWAIT(world, story_count_copies(world) > copies && check_all_resynced(world));
+		node_power_on(world->nodes[3]);
+		story_expect_write(world, 3);
+	}
+	run_converge(world);
+}
+
+/* --- errors --- */
+
+/* A write misses a leg for a moment, and its node dies before it can repeat the write. */
+static void tell_target_misses_a_leg(struct world *world)
+{
+	struct story_io *write;
+
+	story_start_fenced(world);
+	story_write(world, 3, REGION(5));
+	story_device(world, 3)->helper_delay_us = 15 * US_PER_S;
+	story_legs(world)->broken[3][1] = true;
+	write = story_start_write(world, 3, REGION(5));
+	STORY_AWAIT(world, target_of(world, 3)->has_failed);
+	story_legs(world)->broken[3][1] = false;
+	STORY_AWAIT(world, story_device(world, 3)->suspended);
+	STORY_AWAIT(world, !story_device(world, 3)->live->log->promised[5]);
+	story_run_ms(world, 2);
+	story_expect(world, !write->is_over || write->status == 0, "the write does not fail");
+	node_power_off(world->nodes[3]);
+	run_converge(world);
+}
+
+/* The report waits for the end of a slow copy. Until then only the mark says that the legs differ. */
+static void tell_target_misses_a_leg_in_a_copy(struct world *world)
+{
+	uint32_t node;
+
+	story_start_fenced(world);
+	node = story_begin_slow_copy(world, 5);
+	story_write(world, node, REGION(40));
+	story_device(world, node)->helper_delay_us = 20 * US_PER_S;
+	story_legs(world)->broken[node][1] = true;
+	story_start_write(world, node, REGION(40));
+	STORY_AWAIT(world, target_of(world, node)->has_failed);
+	story_legs(world)->broken[node][1] = false;
+	story_run_ms(world, 12000);
+	run_converge(world);
+}
+
+/* The kernel's mirror fails I/O in this case. */
+static void tell_target_loses_legs_in_turn(struct world *world)
+{
+	struct legs *legs = story_legs(world);
+	struct story_io *write;
+
+	story_start_fenced(world);
+	story_device(world, 1)->helper_delay_us = 3 * US_PER_S;
+	for (uint32_t turn = 0; turn < 4; turn++) {
+		legs->broken[1][turn % 2] = true;
+		story_wait(story_start_read(world, 1, REGION(20)), 1000);
+		legs->broken[1][turn % 2] = false;
+	}
+	story_run_ms(world, 10000);
+	legs->broken[1][0] = legs->broken[1][1] = true;
+	write = story_start_write(world, 1, REGION(20));
+	story_run_ms(world, 5000);
+	story_expect(world, !write->is_over, "the write waits");
+	legs->broken[1][0] = legs->broken[1][1] = false;
+	story_wait(write, 30000);
+	run_converge(world);
+}
+
+/* A read must not turn to the leg that returns until that is complete. From then on it must, before any table has changed. */
+static void tell_first_leg_fails_around_resync(struct world *world)
+{
+	struct legs *legs = story_legs(world);
+	struct story_io *read;
+
+	story_start_fenced(world);
+	story_set_leg_offline(world, 2, 1, true);
+	story_run_ms(world, 2000);
+	story_write(world, 2, REGION(20));
+	world->settings.copy_stall_us = 5 * US_PER_S;
+	story_set_leg_offline(world, 2, 1, false);
+	STORY_AWAIT(world, story_is_running(world, 1) && target_of(world, 1)->leg_count == 2 &&
+				   target_of(world, 1)->orders);
+	legs->unreadable[0][REGION(20)] = true;
+	read = story_start_read(world, 1, REGION(20));
+	STORY_AWAIT(world, read->is_over);
+	story_expect(world, read->status == -EIO, "no complete leg can be read");
+	legs->unreadable[0][REGION(20)] = false;
+	world->settings.copy_stall_us = 0;
+
+	story_device(world, 1)->helper_delay_us = 3 * US_PER_S;
+	STORY_AWAIT(world, check_all_resynced(world) && !story_device(world, 1)->helper_delay_us);
+	legs->unreadable[0][REGION(20)] = true;
+	story_wait(story_start_read(world, 1, REGION(20)), 30000);
+	legs->unreadable[0][REGION(20)] = false;
+	run_converge(world);
+}
+
+/* The others give up the first leg while node 1 is suspended for that change. Then somebody resumes its former table. */
+static void tell_former_target_is_resumed(struct world *world)
+{
+	struct mapped_device *device;
+	struct story_io *read;
+
+	story_start_fenced(world);
+	device = story_device(world, 1);
+	story_wait(story_start_read(world, 1, REGION(20)), 1000);
+	story_set_leg_offline(world, 2, 0, true);
+	STORY_AWAIT(world, device->suspended && !device->administration.held);
+	device->administration.held = true; /* so that its helper cannot resume it */
+	story_run_ms(world, 1000);
+	story_write(world, 2, REGION(20));
+	node_kill_daemon(world->nodes[1]);
+	story_run_ms(world, 1000);
+	device->administration.held = false;
+	device->loaded = NULL;
+	story_resume(world, 1);
+	story_run_ms(world, 1000);
+	read = story_start_read(world, 1, REGION(20));
+	story_run_ms(world, 3000);
+	story_expect(world, !read->is_over, "the read waits");
+	node_start_daemon(world->nodes[1]);
+	story_wait(read, 30000);
+	story_set_leg_offline(world, 2, 0, false);
+	run_converge(world);
+}
+
+static void with_target(struct settings *settings)
+{
+	story_recommended(settings);
+	settings->has_labels = true;
+	settings->own_target_nodes = UINT32_MAX;
+}
+
+static void with_slow_legs(struct settings *settings)
+{
+	with_target(settings);
+	settings->leg_delay_us = 20000;
+}
+
+static void with_extents(struct settings *settings)
+{
+	with_target(settings);
+	settings->window_adapts = true;
+	settings->hold_ms = 2000;
+	settings->extent_regions = EXTENT_REGIONS;
+	settings->widen_after_writes = 1;
+}
+
+#define STORY(name, tells, prepare) STORY_WITH(name, tells, NODES, LOG_TYPE_DISK, prepare)
+
+const struct story target_stories[] = {
+	STORY(target_loses_quorum, "the own target stops using its marks", with_target),
+	STORY(target_runs_out_of_places, "it ends a mark only after its writes", with_slow_legs),
+	STORY(target_borrows_extent, "it clears no region of an extent", with_extents),
+	STORY(idle_target_resyncs, "it needs no suspend after the death of a node", with_target),
+	STORY(target_copies_what_it_writes, "it keeps its copies and writes apart", with_target),
+	STORY(target_misses_a_leg, "it reports a write that one leg lacks", with_target),
+	STORY(target_misses_a_leg_in_a_copy, "and keeps its mark until then", with_target),
+	STORY(target_loses_legs_in_turn, "it fails no I/O while a leg works", with_target),
+	STORY(first_leg_fails_around_resync, "it reads a leg as soon as that is complete",
+	      with_target),
+	STORY(former_target_is_resumed, "it reads nothing before a daemon has accepted it",
+	      with_target),
+};
+
+const size_t target_story_count = sizeof(target_stories) / sizeof(target_stories[0]);
