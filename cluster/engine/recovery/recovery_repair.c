@@ -138,12 +138,25 @@ void recovery_examine_failed(struct engine *engine, struct locallog *log)
 	start_helper(engine, log, (uint32_t)region, HELPER_EXAMINES);
 }
 
+/* Nothing may stay of the tries at a sector that has healed: the next loss would be tried late, and not be named in the journal. */
 void recovery_forget_healed(const struct engine *engine, struct locallog *log)
 {
 	const struct regionlog *state = locallog_state(engine, log);
+	struct recovery *recovery = log->recovery;
+	struct regionset *healed;
 
-	if (state && !regionset_is_empty(log->recovery->lost))
-		regionset_intersect(log->recovery->lost, state->unsynced);
+	if (!state || regionset_is_empty(recovery->lost))
+		return;
+	healed = regionset_copy(recovery->lost);
+	regionset_remove_all(healed, state->unsynced);
+	regionset_remove_all(recovery->lost, healed);
+	regionset_remove_all(recovery->failed, healed);
+	regionset_free(healed);
+	if (!regionset_is_empty(recovery->lost))
+		return;
+	recovery->repair.lost = (struct sector_range){0};
+	if (regionset_is_empty(recovery->failed))
+		recovery->failed_pause_ms = 0;
 }
 
 void recovery_unsync_ordered(struct locallog *log)

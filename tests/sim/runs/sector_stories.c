@@ -234,6 +234,37 @@ static void tell_sector_is_lost_in_crash(struct world *world)
 	run_converge(world);
 }
 
+static void lose_sector_in_crash(struct world *world, uint32_t block)
+{
+	story_start_endless_writer(world, 3, block + 1, 0);
+	story_run_ms(world, 1000);
+	story_legs(world)->unreadable[0][block] = story_legs(world)->unreadable[1][block] = true;
+	node_power_off(world->nodes[3]);
+	STORY_AWAIT(world, count_naming(world, block) > 0);
+}
+
+/* The long pauses between the tries at the first sector must not hold for the next one. */
+static void tell_sector_is_lost_again(struct world *world)
+{
+	const uint32_t block = REGION(5) + 1;
+
+	story_start_fenced(world);
+	lose_sector_in_crash(world, block);
+	story_run_ms(world, 300000);
+	story_write(world, 1, block);
+	story_run_ms(world, 30000);
+	STORY_AWAIT(world, check_all_resynced(world));
+	node_power_on(world->nodes[3]);
+	story_expect_write(world, 3);
+	story_run_ms(world, 10000);
+
+	lose_sector_in_crash(world, block);
+	story_legs(world)->unreadable[1][block] = false;
+	story_run_ms(world, 15000);
+	story_expect(world, check_all_resynced(world), "the sector is tried again soon");
+	run_converge(world);
+}
+
 static void note_old_leg(void *context, const struct engine_log_status *log)
 {
 	*(bool *)context = log->leg_count > 0 && log->legs[0].is_replaced;
@@ -307,6 +338,7 @@ const struct story sector_stories[] = {
 	STORY(sector_is_lost_on_all_legs,
 	      "all nodes name it, writes go on, and one to that sector ends the replacement"),
 	STORY(sector_is_lost_in_crash, "the same for the resync between complete legs"),
+	STORY(sector_is_lost_again, "a sector that has healed leaves no long pause behind"),
 	STORY(other_leg_dies_in_replacement, "the old leg stays until that one is back"),
 	STORY(old_leg_is_removed_too_late, "a removal that would leave one copy is refused"),
 };
