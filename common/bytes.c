@@ -189,15 +189,14 @@ void bytes_free(struct bytes_buffer *buffer)
 
 uint64_t bytes_hash(uint64_t hash, const void *bytes, size_t size)
 {
-	static const uint8_t zeros[8];
 	const uint8_t *at = bytes;
 	const uint64_t prime_to_4 = FNV_PRIME * FNV_PRIME * FNV_PRIME * FNV_PRIME;
 
 	for (size_t i = 0; i < size;) {
 		/* A zero only multiplies. Labels are mostly zeros, and each node checks them every few seconds. */
-		if (size - i >= sizeof(zeros) && memcmp(at + i, zeros, sizeof(zeros)) == 0) {
+		if (size - i >= 8 && bytes_are_zero(at + i, 8)) {
 			hash *= prime_to_4 * prime_to_4;
-			i += sizeof(zeros);
+			i += 8;
 		} else {
 			hash = (hash ^ at[i++]) * FNV_PRIME;
 		}

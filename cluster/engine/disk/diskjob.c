@@ -55,9 +55,11 @@ static bool gets_part(const struct engine *engine, const struct disk_wait *wait,
 	if (wait->kind == DISK_OPEN)
 		return area->handle < 0;
 	/* A leg that is being dropped may hang, and can do without clean bits. No leg can do without a mark. */
-	if (wait->purpose == DISK_FOR_CLEANING
-		    ? !legs_use_disk(engine, wait->log->uuid, area->leg)
-		    : job->kind == DISK_WRITE && wait->instance->may_lack_area)
+	if (wait->purpose == DISK_FOR_CLEANING &&
+	    !legs_use_disk(engine, wait->log->uuid, area->leg))
+		return false;
+	if (wait->purpose != DISK_FOR_CLEANING && job->kind == DISK_WRITE &&
+	    wait->instance->may_lack_area)
 		return false;
 	if (area != wait->instance->areas &&
 	    (wait->purpose == DISK_FOR_OWN_SLOT

@@ -181,10 +181,12 @@ bool reconciler_describe_wait(const struct engine *engine, const char *uuid, cha
 {
 	const struct legs_watch *watch = legs_find_watch(engine, uuid);
 	const char *wait;
+	bool has_helper;
 
 	if (!is_changing(watch))
 		return false;
-	wait = legs_helper_is_running(watch) ? describe_helper(engine, uuid) : NULL;
+	has_helper = legs_helper_is_running(watch);
+	wait = has_helper ? describe_helper(engine, uuid) : NULL;
 	if (watch->change.error) {
 		describe_error(engine, watch, text, size);
 		/* The last error may be long over while this attempt hangs. */
@@ -193,8 +195,8 @@ bool reconciler_describe_wait(const struct engine *engine, const char *uuid, cha
 		return true;
 	}
 	if (!wait)
-		wait = legs_helper_is_running(watch) ? "device-mapper to change the table"
-						     : waits[watch->change.waits_for];
+		wait = has_helper ? "device-mapper to change the table"
+				  : waits[watch->change.waits_for];
 	if (wait)
 		(void)snprintf(text, size, "%s", wait);
 	return wait;

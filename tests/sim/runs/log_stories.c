@@ -136,14 +136,12 @@ static void tell_site_is_lost_and_power_fails(struct world *world)
 	run_converge(world);
 }
 
-/* The drop waits for a fencing, and meanwhile a table is resumed that still writes to both legs. */
-static void tell_table_is_resumed_before_drop(struct world *world)
+/* The drop of the first leg is decided, and waits for the fencing of node 3. */
+static void drop_while_node_1_is_suspended(struct world *world)
 {
-	const struct mirror *mirror = story_mirror(world);
-
 	story_start(world);
 	/* So that it is a table that clogd has made. */
-	if (mirror->definition->count == 3)
+	if (story_mirror(world)->definition->count == 3)
 		story_set_leg_offline(world, 2, 2, true);
 	story_run_ms(world, 15000);
 	story_write(world, 3, REGION(3));
@@ -152,6 +150,14 @@ static void tell_table_is_resumed_before_drop(struct world *world)
 	story_suspend(world, 1);
 	story_set_leg_offline(world, 2, 0, true);
 	STORY_AWAIT(world, is_leg_dropped(world) && story_device(world, 2)->suspended);
+}
+
+/* The drop waits for a fencing, and meanwhile a table is resumed that still writes to both legs. */
+static void tell_table_is_resumed_before_drop(struct world *world)
+{
+	const struct mirror *mirror = story_mirror(world);
+
+	drop_while_node_1_is_suspended(world);
 	story_start_write(world, 1, REGION(40));
 	story_resume(world, 1);
 	STORY_AWAIT(world, !disk_says_clean(mirror->logs[1], 40));
@@ -170,15 +176,7 @@ static void tell_daemon_is_new_before_drop(struct world *world)
 {
 	struct story_io *write;
 
-	story_start(world);
-	story_set_leg_offline(world, 2, 2, true);
-	story_run_ms(world, 15000);
-	story_write(world, 3, REGION(3));
-	bus_partition(&world->bus, NODE_BIT(3));
-	story_run_ms(world, 5000);
-	story_suspend(world, 1);
-	story_set_leg_offline(world, 2, 0, true);
-	STORY_AWAIT(world, is_leg_dropped(world) && story_device(world, 2)->suspended);
+	drop_while_node_1_is_suspended(world);
 	node_kill_daemon(world->nodes[1]);
 	story_run_ms(world, 1000);
 	node_start_daemon(world->nodes[1]);
