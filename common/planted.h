@@ -142,6 +142,7 @@
 	BUG(TARGET_READS_ANY_LEG, "target-reads-any-leg",                                          \
 	    "it falls back on a leg that lacks data")                                              \
 	BUG(TARGET_READS_UNASKED, "target-reads-unasked", "it reads on after a suspend")           \
+	BUG(LATE_WORD, "late-word", "a paused daemon calls a node down that is back")              \
 	BUG(WATCH_BESIDE_SLOTS, "watch-beside-slots", "legs are compared while marks may come late")
 
 #define PLANTED_ENUM(name, option, effect) PLANTED_##name,

@@ -126,6 +126,14 @@ static void wake_own_kernel(struct engine *engine)
 	}
 }
 
+/* Another node's word that this one was fenced may be from before it came back, and have reached all only now. */
+static void say_present_again(struct engine *engine)
+{
+	if (!replica_is_present(engine->replica, engine->settings.node) &&
+	    outbox_is_empty(engine->outbox) && outbox_in_flight(engine->outbox) == 0)
+		node_send(engine, NULL, &(struct wire_op){.kind = OP_PRESENT});
+}
+
 /*
  * A state founded by those that were cut off is the latest if each node of the
  * quorate cluster vouches for it: any quorum that went on without us would have
@@ -140,6 +148,8 @@ static void prove_state(struct engine *engine)
 	if (engine->quorum != QUORUM_YES || !membership_is_server(engine->membership) ||
 	    !replica_is_unproven(engine->replica) || fenced_awaits_daemons(engine))
 		return;
+	/* The proof counts only from a daemon that is present. */
+	say_present_again(engine);
 	writers = peers_list_possible_writers(engine);
 	op.regions = memory_copy(writers.nodes, sizeof(writers.nodes));
 	op.region_count = writers.count;
@@ -163,14 +173,6 @@ static void check_nodes(struct engine *engine)
 			    check_node(engine, &log->nodes[j]))
 				nodelist_add(&said, log->nodes[j].node);
 	}
-}
-
-/* Another node's word that this one was fenced may be from before it came back, and have reached all only now. */
-static void say_present_again(struct engine *engine)
-{
-	if (!replica_is_present(engine->replica, engine->settings.node) &&
-	    outbox_is_empty(engine->outbox) && outbox_in_flight(engine->outbox) == 0)
-		node_send(engine, NULL, &(struct wire_op){.kind = OP_PRESENT});
 }
 
 static bool awaits_other_half(const struct engine *engine)

@@ -32,6 +32,7 @@
 #include "cluster/engine/tables/rejoin.h"
 #include "cluster/engine/tables/resume.h"
 #include "cluster/engine/tables/suspend.h"
+#include "common/planted.h"
 
 static bool keeps_disk(const struct locallog *log, const struct regionlog *state)
 {
@@ -311,6 +312,20 @@ static void node_operation(struct engine *engine, uint32_t origin, const struct 
 	}
 }
 
+/*
+ * A paused daemon runs on with what it knew, and may call a node down that is back and writing. The state would then drop that
+ * node's marks. The others have gone on without the paused daemon, so it is not present in their state. A daemon that is
+ * merely not present yet repeats its word.
+ */
+static bool is_late_word(const struct engine *engine, uint32_t origin, const struct wire_op *op)
+{
+	bool is_about_others = op->kind == OP_NODE_DOWN || op->kind == OP_DAEMON_GONE ||
+			       op->kind == OP_FENCED || op->kind == OP_FOUNDED;
+
+	return is_about_others && !replica_is_present(engine->replica, origin) &&
+	       !PLANTED(LATE_WORD);
+}
+
 int operations_apply(struct engine *engine, uint32_t origin, const void *bytes, size_t size)
 {
 	struct bytes_reader reader;
@@ -329,7 +344,7 @@ int operations_apply(struct engine *engine, uint32_t origin, const void *bytes, 
 			op.kind = fenced_judge_confirmation(engine, origin, op.node);
 		if (op.kind != OP_COMMAND && op.uuid[0])
 			apply_one(engine, origin, &op);
-		else if (op.kind != OP_COMMAND)
+		else if (op.kind != OP_COMMAND && !is_late_word(engine, origin, &op))
 			node_operation(engine, origin, &op);
 		commands_hear(engine, origin, &op);
 		wire_op_free(&op);

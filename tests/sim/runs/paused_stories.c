@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stories in which node 2 is paused with its clock, and so never hears that it has no quorum. */
+/* Stories in which a node is paused with its clock, and so never hears that it has no quorum. */
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/moments.h"
 #include "tests/sim/node/node.h"
@@ -118,6 +118,24 @@ static void tell_paused_node_confirms_late(struct world *world)
 	end_pause(world);
 }
 
+/* Node 1 serves, and is paused before it has said that node 3 is down. It says so when node 3 is back and writes. */
+static void tell_paused_node_calls_another_down(struct world *world)
+{
+	story_start(world);
+	story_power_off_all(world);
+	node_power_on(world->nodes[1]);
+	node_power_on(world->nodes[2]);
+	STORY_AWAIT(world, story_is_running(world, 1));
+	node_freeze(world->nodes[1], PAUSE_US, false, 3 * US_PER_S);
+	node_power_on(world->nodes[3]);
+	story_run_ms(world, 15000);
+	bus_heal(&world->bus);
+	story_run_ms(world, 15000);
+	story_write(world, 3, REGION(8));
+	fencer_start(world);
+	run_converge(world);
+}
+
 static void with_labels(struct settings *settings)
 {
 	story_recommended(settings);
@@ -131,5 +149,6 @@ const struct story paused_stories[] = {
 	STORY(paused_node_misses_a_writer, "so may one that seems to have stayed"),
 	STORY(paused_node_confirms_late, "an old confirmation does not stop a rebooted node"),
 	STORY(paused_node_confirms_former_boot, "nor does it count when that node is lost again"),
+	STORY(paused_node_calls_another_down, "its word does not count, and no mark is dropped"),
 };
 const size_t paused_story_count = sizeof(paused_stories) / sizeof(paused_stories[0]);
