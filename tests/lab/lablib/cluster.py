@@ -202,6 +202,10 @@ class Lab:
     def read_log(self, name: str = "log", regions: int | None = None) -> DiskLog:
         return self.disks.read_log(name, regions)
 
+    def device_for(self, way: str) -> str:
+        """The name of the device that mirrors each "read" or "write" of the labelled mirror `data`."""
+        return "data" if self.has_own_target else f"data-clogd-{way}"
+
     # Programs
 
     def binary(self, name: str) -> str:

@@ -15,10 +15,11 @@ DATA_OFFSET = 2 * MB
 COMMAND_S = 120
 
 
-def connect(node: Node, disk: str, wwid_of: str = "") -> str:
-    """Makes a LUN of a disk, without its first megabyte: otherwise the disk below would show the label too."""
-    sectors = node.device_sectors(disk) - SECTORS_PER_MB
-    return node.dm_create(f"d{disk}", f"0 {sectors} linear {node.device(disk)} {SECTORS_PER_MB}",
+def connect(node: Node, disk: str, wwid_of: str = "", device: str = "") -> str:
+    """Makes a LUN of a disk, without its first megabyte: otherwise the disk below would show the label too. `device`:
+    the path of a disk that the lab does not know."""
+    sectors = node.device_sectors(device or disk) - SECTORS_PER_MB
+    return node.dm_create(f"d{disk}", f"0 {sectors} linear {device or node.device(disk)} {SECTORS_PER_MB}",
                           uuid=f"mpath-3{wwn(wwid_of or disk)}")
 
 

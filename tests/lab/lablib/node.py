@@ -81,6 +81,10 @@ class Node(Machine, Corosync, Clogd, DeviceMapper, Gfs2, Initiator, Lvm, Pacemak
 
     def wait_ready(self) -> None:
         self.kernel.wait_ready()
+        self.load_modules()
+
+    def load_modules(self) -> None:
+        """Those of clogd that the lab has asked for."""
         if self.lab.kernel_log == "clogd":
             load_module(self.lab, [self])
         if self.lab.has_own_target:

@@ -53,11 +53,18 @@ def _is_blind_to_module(scenario: Scenario) -> bool:
     return scenario.needs.debian or scenario.needs.bus in (Bus.NVME, Bus.SCSI)
 
 
+def _fits(scenario: Scenario, platform: Platform, platforms: Sequence[Platform]) -> bool:
+    """The tag `split` says that a scenario is about the devices around the kernel's mirror, which the own target replaces."""
+    if platform.kernel_log == "target" and "split" in scenario.tags:
+        return False
+    return not (_is_blind_to_module(scenario) and platform.kernel_log != "userspace" and Platform(platform.kernel) in platforms)
+
+
 def plan(scenarios: Sequence[Scenario], platforms: Sequence[Platform], nodes: int, effort: Effort) -> list[Run]:
     """Those that can share a lab side by side, else as registered."""
     runs = [Run(scenario, dataclasses.replace(scenario.needs, nodes=scenario.needs.nodes or nodes), platform)
             for platform in platforms for scenario in scenarios for _ in range(scenario.runs(effort))
-            if not (_is_blind_to_module(scenario) and platform.kernel_log != "userspace" and Platform(platform.kernel) in platforms)]
+            if _fits(scenario, platform, platforms)]
     labs = list(dict.fromkeys(run.lab for run in runs))
     runs.sort(key=lambda run: labs.index(run.lab))
     return runs

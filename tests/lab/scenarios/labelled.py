@@ -161,7 +161,7 @@ def start_without_a_leg_waits_for_a_node_without_daemon(lab: Lab) -> None:
     wait_until(lambda: "start it where it does not run" in lab[1].clogctl_run("status").out, "node 1 waits, and says why", 60)
     lab.note(lab[1].clogctl_run("status").out)
     assert mirror.status(lab[1])["changing_legs"] == [3]
-    assert "SUSPENDED" in lab[1].run("dmsetup info data-clogd-read").out
+    assert "SUSPENDED" in lab[1].run(f"dmsetup info {lab.device_for('read')}").out
 
     start_daemon(lab[3], lasting_state, fencing)
     starting.wait(60)
@@ -308,7 +308,7 @@ def labelled_mirror_loses_leg_and_power(lab: Lab) -> None:
     mirror.assert_same_data()
 
 
-@scenario(**NEEDS | {"nodes": 2}, timeout=200)
+@scenario(**NEEDS | {"nodes": 2, "tags": ("labelled", "split")}, timeout=200)
 def abandoned_devices_release_the_disks_at_once(lab: Lab) -> None:
     """Somebody removes only the top device, and a look at the legs finds the rest. Its removal does not wait for that look."""
     begin(lab)
@@ -612,7 +612,7 @@ def labelled_survivor_loses_its_records_in_a_suspend(lab: Lab) -> None:
     wait_until(lambda: mirror.status(node)["degraded"], "the change is decided")
     node.dm_slow_down("dleg0", "leg0", 2000, SECTORS_PER_MB)    # a suspend ends with a flush
     node.run("dmsetup clear data")
-    wait_until(lambda: "SUSPENDED" in node.run("dmsetup info data-clogd-write").out, "the suspend")
+    wait_until(lambda: "SUSPENDED" in node.run(f"dmsetup info {lab.device_for('write')}").out, "the suspend")
     node.kill_clogd()
     lab[2].power_off()
     node.run(f"rm -r {lasting_state(node)}/*")

@@ -23,7 +23,7 @@ def spoil_a_block(node: Node) -> None:
     spoil_block(node, "leg0", DATA_OFFSET + MB // 2)
 
 
-@scenario(nodes=3, disks=DISKS, modules=("dm_zero",), tags=("labelled",), timeout=180)
+@scenario(nodes=3, disks=DISKS, modules=("dm_zero",), tags=("labelled", "split"), timeout=180)
 def labelled_mirror_is_read_past_the_daemon(lab: Lab) -> None:
     """All nodes write its end during the first copy. Then it is read without a daemon, and from beside a bad sector."""
     start_daemons_anew(lab, options=SOON)
@@ -69,7 +69,7 @@ def await_reads(node: Node, disk: str) -> None:
     wait_until(lambda: leg_that_is_read(node) == disk, f"{node} reads {disk}")
 
 
-@scenario(nodes=3, disks=DISKS, modules=("dm_zero",), tags=("labelled",), timeout=180)
+@scenario(nodes=3, disks=DISKS, modules=("dm_zero",), tags=("labelled", "split"), timeout=180)
 def node_reads_the_leg_that_it_prefers(lab: Lab) -> None:
     """Also after a restart of its daemon, but not between a writer's death and the resync, nor once that leg fails."""
     one, two, three = lab.nodes
@@ -109,7 +109,7 @@ def node_reads_the_leg_that_it_prefers(lab: Lab) -> None:
     await_reads(two, "dleg0")
 
 
-@scenario(nodes=3, disks=DISKS, modules=("dm_zero",), tags=("labelled",), timeout=180)
+@scenario(nodes=3, disks=DISKS, modules=("dm_zero",), tags=("labelled", "split"), timeout=180)
 def reads_are_spread_over_the_legs(lab: Lab) -> None:
     """By one command. It outlasts a daemon and a start of the mirror, and gives way to a node's own preference."""
     one, two, three = lab.nodes

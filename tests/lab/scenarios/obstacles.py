@@ -62,8 +62,9 @@ def leg_fails_after_a_rename(lab: Lab) -> None:
     loads = start_loads(mirror)
     await_more_writes(loads, SOME_WRITES)
     lab[1].run(f"dmsetup rename {UDEVLESS} data data-renamed")
-    lab[2].run(f"dmsetup rename {UDEVLESS} data-clogd-write data-writes")
-    lab[3].run(f"dmsetup rename {UDEVLESS} data-clogd-read data-reads")
+    if not lab.has_own_target:
+        lab[2].run(f"dmsetup rename {UDEVLESS} data-clogd-write data-writes")
+        lab[3].run(f"dmsetup rename {UDEVLESS} data-clogd-read data-reads")
     lab.each(lambda node: node.dm_fail("dleg0"))
     wait_degraded(mirror)
     lab[1].run("dmsetup mknodes")

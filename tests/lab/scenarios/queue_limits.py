@@ -192,7 +192,7 @@ def limits_follow_an_added_leg(lab: Lab) -> None:
     make_scsi_disks(node, 1, "physblk_exp=3")
     must(node, "leg", "data", "add", "/dev/sda")
     wait_well(mirror)
-    assert_follows(node, "data", "data-clogd-write")
+    assert_follows(node, "data", lab.device_for("write"))
     limits = limits_of(node, "data")
     assert limits["physical_block_size"] == "4096", limits
     must(node, "leg", "data", "remove", "3")
@@ -263,7 +263,7 @@ def limits_follow_a_cache_while_all_nodes_write(lab: Lab) -> None:
     loads = [VerifiedLoad(node, mirror.path, 2 * node.ident, size_mb=1).start() for node in lab.nodes]
     await_more_writes(loads, 10)
     lab.each(lambda node: [switch_cache_on(node, leg, node.device(leg)) for leg in LEGS])
-    wait_until(lambda: all(has_cache(node, "data-clogd-write") for node in lab.nodes), "the legs get flushes")
+    wait_until(lambda: all(has_cache(node, lab.device_for("write")) for node in lab.nodes), "the legs get flushes")
     await_more_writes(loads, 10)
     stop_loads(loads)
     for node in lab.nodes:

@@ -156,11 +156,11 @@ def lasting_waits_are_heard(lab: Lab) -> None:
         must(lab[3], "down", "--local", "data")
         lab.cut_off(lab[3])
         lab.wait_quorate([1, 2])
-        lab[1].run("dmsetup suspend --nolockfs data-clogd-write")
+        lab[1].run(f"dmsetup suspend --nolockfs {lab.device_for('write')}")
         mailbox.expect("quorum-lost: node3", "mirror-critical: data")
         check = lab[1].clogctl_run("check")
         assert check.status == CRITICAL and "suspended on this node" in check.out, check
-        lab[1].dm_resume("data-clogd-write")
+        lab[1].dm_resume(lab.device_for("write"))
         lab.heal()
         mailbox.expect("quorum-lost: node3", "mirror-critical: data", "quorum-regained: node3", "mirror-recovered: data")
         assert "The status on node1" not in mailbox.path.read_text(encoding="utf-8")

@@ -126,9 +126,9 @@ class DeviceMapper:
         sectors = self.run(f"blockdev --getsz /dev/mapper/{name}").out.strip()
         self._dm_become(name, f"0 {sectors} error")
 
-    def dm_fail_writes(self, name: str, disk: str) -> None:
+    def dm_fail_writes(self, name: str, disk: str, offset: int = 0) -> None:
         """Reads go on, writes and cache flushes fail from now on."""
-        self._dm_become(name, self._unwritable(disk))
+        self._dm_become(name, self._unwritable(disk, offset))
 
     def dm_fail_a_write(self, name: str, disk: str, mirror: str) -> None:
         """Fails writes until the mirror above, or clogd's device for it, has met that. clogd changes no table meanwhile."""
@@ -139,8 +139,8 @@ class DeviceMapper:
     def _linear(self, disk: str, offset: int = 0) -> str:
         return f"0 {self.device_sectors(disk) - offset} linear {self.device(disk)} {offset}"
 
-    def _unwritable(self, disk: str) -> str:
-        return f"0 {self.device_sectors(disk)} flakey {self.device(disk)} 0 0 1 1 error_writes"
+    def _unwritable(self, disk: str, offset: int = 0) -> str:
+        return f"0 {self.device_sectors(disk) - offset} flakey {self.device(disk)} {offset} 0 1 1 error_writes"
 
     def _dm_become(self, name: str, table: str) -> None:
         self.run(becoming(name, table))
