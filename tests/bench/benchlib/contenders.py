@@ -13,7 +13,7 @@ from lablib.node import Node
 from lablib.programs.cmirrord import Cmirrord
 from lablib.programs.dm import UDEVLESS
 from lablib.programs.gfs2 import CLUSTER
-from lablib.programs.kernel_module import load_module, unload_module
+from lablib.programs.kernel_module import load_module, load_target, unload_module, unload_target
 
 PATHS = tuple(f"/dev/mapper/bench-{leg}" for leg in LEGS)
 RIVAL_PATHS = tuple(f"/dev/mapper/rival-{leg}" for leg in LEGS)
@@ -56,7 +56,7 @@ class Contender:
     goes_on_without_a_leg = True        # with no help
     parts: Sequence[str] = ("hot", "reading", "wide", "first-copy", "copying")   # of contest.PARTS, in which it is measured
     widest_gb = 1024                    # that each node writes in the part "wide"
-    kernel_log = "userspace"            # "clogd": the module
+    kernel_log = "userspace"            # "clogd": the module dm-log-clogd; "target": dm-clogd
     path = "/dev/mapper/m"
     legs = PATHS
     # Ends when the resync does. One process: to start one for each look would take the node's processor from the writers.
@@ -125,6 +125,7 @@ class Clogd(Contender):
     def start(self) -> None:
         # clogctl uses the module wherever it is loaded, so none may be left from another contender.
         (load_module if self.kernel_log == "clogd" else unload_module)(self.lab, self.nodes)
+        (load_target if self.kernel_log == "target" else unload_target)(self.lab, self.nodes)
         self.lab.each(lambda node: start_daemon(node, options=self.options), self.nodes)
         time.sleep(SLOTS_REST_S)
 
@@ -177,8 +178,10 @@ class LabelledClogd(Clogd):
 
     def create(self, in_sync: bool) -> None:
         self.mirror = LabelledMirror(self.lab, "m", PATHS).create("--force", *(["--nosync"] if in_sync else []))
-        wait_until(lambda: not in_sync or all(" mirror " in node.run("dmsetup table m-clogd-read").out for node in self.nodes),
-                   "both legs may be read")
+        wait_until(lambda: not in_sync or all(self.may_read_both_legs(node) for node in self.nodes), "both legs may be read")
+
+    def may_read_both_legs(self, node: Node) -> bool:
+        return " mirror " in node.run("dmsetup table m-clogd-read").out
 
     def spread_reads(self) -> bool:
         must(self.nodes[0], "tune", "--reads", "spread", "m")
@@ -193,6 +196,14 @@ class LabelledClogd(Clogd):
 class LabelledClogdWithModule(LabelledClogd):
     name, label = "labelled-module", "clogd, labelled, with dm-log-clogd"
     kernel_log = "clogd"
+
+
+class LabelledClogdWithTarget(LabelledClogd):
+    name, label = "labelled-target", "clogd, labelled, with dm-clogd"
+    kernel_log = "target"
+
+    def may_read_both_legs(self, node: Node) -> bool:
+        return all(leg["state"] == "in use" for leg in self.mirror.status(node)["legs"])
 
 
 class ClogdWithoutLogDevice(Clogd):
@@ -279,5 +290,5 @@ class RivalMd(ClusterMd):
     legs = RIVAL_PATHS
 
 
-CONTENDERS = (CoreLog, Clogd, LabelledClogd, ClogdWithModule, LabelledClogdWithModule, ClogdWithoutSlots,
-              ClogdWithoutLogDevice, ClogdWithFixedWindow, ClusterMd, OldCmirrord)
+CONTENDERS = (CoreLog, Clogd, LabelledClogd, ClogdWithModule, LabelledClogdWithModule, LabelledClogdWithTarget,
+              ClogdWithoutSlots, ClogdWithoutLogDevice, ClogdWithFixedWindow, ClusterMd, OldCmirrord)

@@ -29,7 +29,9 @@ def newest_releases() -> dict[str, str]:
 class DebianKernel:
     """It is downloaded once a machine, and kept."""
 
-    def __init__(self, version: str) -> None:
+    def __init__(self, version: str, counts_instructions: bool = False) -> None:
+        """With `counts_instructions` a node has one emulated processor, and each instruction takes 1 ns on its clock."""
+        self.counts_instructions = counts_instructions
         if version not in newest_releases():
             raise LabError(f"apt offers no kernel {version}, but {' and '.join(newest_releases()) or 'none at all'}")
         self.release = newest_releases()[version]

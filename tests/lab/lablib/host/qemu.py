@@ -114,8 +114,8 @@ class QemuKernel(Kernel):
         has = self.equipment
         self._cable = Cable(self.switch)
         cable = self._cable.end.fileno()
-        command = [QEMU, "-nodefaults", "-display", "none", "-no-reboot", "-smp", str(PROCESSORS),
-                   "-m", str(has.memory_mb + EXTRA_MB), "-qmp", f"unix:{self._monitor},server=on,wait=off", *_processor_options(),
+        command = [QEMU, "-nodefaults", "-display", "none", "-no-reboot", *_processor_options(self.linux),
+                   "-m", str(has.memory_mb + EXTRA_MB), "-qmp", f"unix:{self._monitor},server=on,wait=off",
                    "-netdev", f"socket,id=cable,fd={cable}",
                    "-device", f"virtio-net-pci,netdev=cable,mac={hardware_address(has.ident)},romfile=",
                    *self._serial_options(line), *self._disk_options(),
@@ -180,11 +180,14 @@ class QemuKernel(Kernel):
         return answer["return"]
 
 
-def _processor_options() -> list[str]:
+def _processor_options(linux: DebianKernel) -> list[str]:
     """On a small host, a machine's processors take turns in one thread: with two, one would spin while the other is off."""
+    if linux.counts_instructions:
+        return ["-accel", "tcg", "-icount", "shift=0", "-cpu", "qemu64"]
     if not is_emulated():
-        return ["-accel", "kvm", "-cpu", "host"]
-    return ["-accel", f"tcg,thread={'multi' if len(os.sched_getaffinity(0)) >= LARGE_HOST else 'single'}", "-cpu", "qemu64"]
+        return ["-smp", str(PROCESSORS), "-accel", "kvm", "-cpu", "host"]
+    threads = "multi" if len(os.sched_getaffinity(0)) >= LARGE_HOST else "single"
+    return ["-smp", str(PROCESSORS), "-accel", f"tcg,thread={threads}", "-cpu", "qemu64"]
 
 
 def _wwn64(disk: str) -> int:
