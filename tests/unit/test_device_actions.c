@@ -36,7 +36,7 @@ void device_dm_init(void)
 {
 }
 
-bool device_dm_has_log(const struct device_entry *entry)
+bool device_dm_read_log(struct device_entry *entry)
 {
 	(void)entry;
 	return true;
