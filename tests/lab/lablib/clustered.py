@@ -28,7 +28,7 @@ START_TIMEOUT_S = 120
 class ClusterMirror:
     """The same table on several nodes. `options` are those of Node.mirror_line."""
 
-    is_always_split = False
+    is_labelled = False
 
     def __init__(self, lab: Lab, name: str = "m", uuid: str = "", nodes: Sequence[Node] | None = None, **options) -> None:
         self.lab = lab

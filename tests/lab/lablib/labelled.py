@@ -59,12 +59,12 @@ def refusal(node: Node, *words: str) -> str:
 
 class LabelledMirror(ClusterMirror):
     """`legs` are disks that were connected, or paths."""
+    is_labelled = True
 
     def __init__(self, lab: Lab, name: str = "data", legs: Sequence[str] = LEGS, nodes: Sequence[Node] | None = None) -> None:
         super().__init__(lab, name, nodes=nodes)
         self.legs = [disk if disk.startswith("/") else f"/dev/mapper/d{disk}" for disk in legs]
         self.written: list[Stripe] = []
-        self.is_always_split = not lab.has_own_target
 
     def create(self, *options: str) -> "LabelledMirror":
         """Whatever the disks have."""

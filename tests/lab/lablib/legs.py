@@ -104,7 +104,7 @@ def _is_well(node: Node) -> bool:
 
 def wait_well(mirror: ClusterMirror, timeout: float = 120) -> None:
     """Until all disks are in use and have all data, and the mirror is as it was made."""
-    wait_until(lambda: (mirror.is_always_split or not any(helpers(node) for node in mirror.nodes))
+    wait_until(lambda: (mirror.is_labelled or not any(helpers(node) for node in mirror.nodes))
                and all(_is_well(node) for node in mirror.nodes), "all disks have all", timeout)
 
 

@@ -35,7 +35,6 @@ def create(lab: Lab, *options: str) -> LabelledMirror:
     start_daemons_anew(lab, options=SOON)
     connect_all(lab)
     mirror = LabelledMirror(lab).create(*options)
-    mirror.is_always_split = True       # on the nodes without the target, whatever the lab has asked for
     mirror.wait_complete()
     return mirror
 

@@ -412,7 +412,7 @@ def lose_node_2_in_a_change(mirror: ClusterMirror, fail_leg: Callable[[], object
     lab[2].run(f"dmsetup load {mirror.name} --table '0 8 zero'")
     fail_leg()
     writer = node.start(f"dd if={mirror.path} of={mirror.path} bs=4k count=1 iflag=direct oflag=direct")
-    device = f"{mirror.name}-clogd-write" if mirror.is_always_split else mirror.name
+    device = lab.device_for("write") if mirror.is_labelled else mirror.name
     # Under its lock: a mere reload suspends it too, and the kernel shows a suspend before clogd has heard of its end.
     wait_until(lambda: "SUSPENDED" in node.run(f"{table_lock(device)} dmsetup info {device}").out, "the change has begun")
     node.kill_clogd()

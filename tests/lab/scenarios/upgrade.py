@@ -211,13 +211,17 @@ def upgrade_after_a_crash_with_a_failed_leg(lab: Lab, release: str) -> None:
     mirror.end()
 
 
-@scenario(tags=(*TAGS, "module"), timeout=400, variants=variants(RELEASES), only_in_full=RELEASES[:-1])
-def released_module_works_with_todays_daemon(lab: Lab, release: str) -> None:
-    """A module stays loaded when the package is upgraded: verified writes, restarts of the daemon, a suspend, a resync."""
+def load_released_module(lab: Lab, release: str) -> None:
     sources = lab.rundir.file(f"sources-{release}")
     run_tool([SOURCE, release, sources])
     module = build_module(lab, os.path.join(sources, "module"), f"dm-log-clogd-{release}")
     lab.each(lambda node: node.run(f"! grep -q ^dm_log_clogd /proc/modules || rmmod dm_log_clogd; insmod {module}"))
+
+
+@scenario(tags=(*TAGS, "module"), timeout=400, variants=variants(RELEASES), only_in_full=RELEASES[:-1])
+def released_module_works_with_todays_daemon(lab: Lab, release: str) -> None:
+    """A module stays loaded when the package is upgraded: verified writes, restarts of the daemon, a suspend, a resync."""
+    load_released_module(lab, release)
     fill_legs(lab)
     upgrade = Upgrade(ClusterMirror(lab, kernel_log="clogd"), release)
     assert upgrade.mirror.status(lab[1])["kernel_log"] == "clogd"

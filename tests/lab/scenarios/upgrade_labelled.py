@@ -7,10 +7,12 @@ from lablib.legs import LEGS, SOON, lasting_state, start_daemon, take_back, wait
 from lablib.load import await_more_writes, stop_loads
 from lablib.node import Node
 from lablib.programs.clogd import SIGTERM
+from lablib.programs.kernel_module import load_target
 from lablib.programs.released import RELEASES, TODAY, released
 from lablib.scenario import scenario
 from scenarios.labelled import A, B, NEEDS, OTHER, SOME_WRITES, begin, fail_leg, mend_leg, start_loads
-from scenarios.upgrade import variants
+from scenarios.own_target import target_loaded, targets
+from scenarios.upgrade import load_released_module, variants
 
 UPGRADE = {**NEEDS, "tags": ("upgrade", "labelled"), "timeout": 400}
 
@@ -79,6 +81,35 @@ def labelled_mirror_is_upgraded_and_goes_back(lab: Lab, release: str) -> None:
     lab.each(mirror.verify)
     mirror.down()
     mirror.assert_same_data()
+
+
+@scenario(**UPGRADE | {"tags": (*UPGRADE["tags"], "own-target")}, default=False)
+def mirror_with_the_released_module_gets_the_own_target(lab: Lab) -> None:
+    """Under verified writes. The release takes the devices over again after `tune --module off`."""
+    release = RELEASES[-1]
+    released(release)
+    with target_loaded(lab, []):
+        load_released_module(lab, release)
+        mirror = begin_with(lab, release)
+        assert mirror.status(lab[1])["kernel_log"] == "clogd"
+        loads = start_loads(mirror)
+        load_target(lab, lab.nodes)
+        for node in lab.nodes:
+            install(mirror, node, TODAY)
+        for choice, expected in (("on", "clogd"), ("off", "delay")):
+            must(lab[1], "tune", "--module", choice, "data")
+            if choice == "off":
+                for node in lab.nodes:
+                    install(mirror, node, release)
+            assert targets(lab) == [expected] * 3
+            await_more_writes(loads, SOME_WRITES)
+            fail_leg(mirror, "leg0")
+            await_more_writes(loads, SOME_WRITES)
+            mend_leg(lab, "leg0")
+            mirror.wait_complete()
+        stop_loads(loads)
+        mirror.down()
+        mirror.assert_same_data()
 
 
 UPGRADED = {f"upgraded-from-{release}": {"release": release, "maker": release} for release in RELEASES}
