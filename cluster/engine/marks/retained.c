@@ -399,7 +399,7 @@ static void clear(struct engine *engine, struct locallog *log, uint32_t region)
 	if (!regionset_contains(marks->claimed, region))
 		return;
 	retained_take_back(log, region);
-	if (!retains(engine, log)) {
+	if (!state || !retains(engine, log)) {
 		let_go(engine, log, set_of(region), engine->now_ms);
 		return;
 	}
