@@ -77,8 +77,7 @@ static void zero_by_writing(struct work_struct *work)
 	struct mirror_io *own = container_of(work, struct mirror_io, zeroing);
 	unsigned int leg;
 
-	for_each_set_bit(leg, &own->failed_legs, TARGET_LEGS_MAX)
-	{
+	for_each_set_bit(leg, &own->failed_legs, TARGET_LEGS_MAX) {
 		struct block_device *device = own->mirror->legs[leg].device->bdev;
 
 		if (blkdev_issue_zeroout(device, sector_on(own, leg),

@@ -98,9 +98,11 @@ bool host_have_all_ended(struct target *target, uint32_t epoch)
 	int cpu;
 
 	smp_mb(); /* with those of the two counts */
-	for_each_possible_cpu(cpu) balance += READ_ONCE(per_cpu_ptr(counts, cpu)->ended[epoch & 1]);
+	for_each_possible_cpu(cpu)
+		balance += READ_ONCE(per_cpu_ptr(counts, cpu)->ended[epoch & 1]);
 	smp_mb(); /* the beginning of each of these writes is seen below */
-	for_each_possible_cpu(cpu) balance -= READ_ONCE(per_cpu_ptr(counts, cpu)->begun[epoch & 1]);
+	for_each_possible_cpu(cpu)
+		balance -= READ_ONCE(per_cpu_ptr(counts, cpu)->begun[epoch & 1]);
 	return balance == 0;
 }
 
