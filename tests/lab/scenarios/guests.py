@@ -178,7 +178,7 @@ def differing_blocks(lab: Lab) -> list[int]:
             if len({lab.disks.read(leg, MB + VOLUME_OFFSET + block * BLOCK, BLOCK) for leg in LEGS}) > 1]
 
 
-@scenario(**NEEDS)
+@scenario(**NEEDS | {"tags": (*NEEDS["tags"], "split")})
 def guest_changes_a_buffer_in_flight(lab: Lab) -> None:
     """Only direct I/O leaves the legs different, with stable_writes too, and only in that block. Verify repairs that."""
     mirror = begin_without_locks(lab)

@@ -23,11 +23,13 @@ LATE_MS = 200
 @contextlib.contextmanager
 def target_loaded(lab: Lab, nodes: Sequence[Node]) -> Iterator[None]:
     """Only on these nodes. Afterwards all nodes have the modules that the lab has asked for."""
-    unload_target(lab, lab.nodes)
+    unload_target(lab, [node for node in lab.nodes if node not in nodes])
     load_target(lab, nodes)
     yield
-    unload_target(lab, lab.nodes)
-    unload_module(lab, lab.nodes)
+    if not lab.has_own_target:
+        unload_target(lab, lab.nodes)
+    if lab.kernel_log != "clogd":
+        unload_module(lab, lab.nodes)
     lab.each(lambda node: node.load_modules())
 
 
