@@ -6,9 +6,12 @@ from lablib.cluster import Lab
 from lablib.clustered import ClusterMirror, Gate, assert_replicas_agree, fill_legs, start_daemons, wait_until
 from lablib.comparisons import Comparisons
 from lablib.effort import Rounds
+from lablib.labelled import LabelledMirror
+from lablib.legs import LEGS, fail_disk, wait_degraded
 from lablib.node import Node
 from lablib.programs import gfs2
 from lablib.scenario import scenario
+from scenarios.labelled import begin, mend_leg
 
 DISKS = {"leg0": "128M", "leg1": "128M", "log": "4M"}
 SHARED = "shared"
@@ -123,3 +126,30 @@ def gfs2_survives_a_node(lab: Lab) -> None:
     mirror.wait_in_sync()
     assert_replicas_agree(lab, survivors)
     lab.assert_same("leg0", "leg1")
+
+
+@scenario(disks=DISKS, memory=gfs2.MEMORY, modules=(*gfs2.MODULES, "dm_zero"), timeout=300, tags=("gfs2", "labelled"))
+def gfs2_survives_each_leg(lab: Lab) -> None:
+    """The legs of a labelled mirror fail and return while three nodes write files: file system clean, files as written."""
+    begin(lab)
+    mirror = LabelledMirror(lab).create()
+    mount(lab, mirror)
+    lab[1].run(f"mkdir {gfs2.MOUNT_POINT}/{SHARED}")
+    mirror.wait_complete()
+    writers = {node: node.start_writing_files(SHARED) for node in lab.nodes}
+    for leg in LEGS:
+        fail_disk(lab, leg)
+        wait_degraded(mirror)
+        wait_written({node: FILES + len(node.written_files()) for node in lab.nodes})
+        mend_leg(lab, leg)
+        mirror.wait_complete()
+    for node in lab.nodes:
+        node.stop_writing_files()
+        writers[node].wait()
+    assert_all_there(lab)
+    for node in lab.nodes:
+        node.gfs2_unmount()
+        node.stop_dlm()
+    lab[1].run(f"fsck.gfs2 -n {mirror.path}")
+    mirror.down()
+    mirror.assert_same_data()
