@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemons/shared/disks/block_tree.h"
 #include "daemons/shared/disks/disk_id.h"
 #include "daemons/shared/disks/disk_name.h"
 #include "daemons/shared/dm/dm.h"
@@ -248,7 +249,8 @@ static struct dm_task *list_devices(const char *mirror)
 }
 
 /* Returns the number of devices, or the last error. */
-static int visit_members(const char *mirror, int (*visit)(const char *name))
+static int visit_members(const char *mirror, int (*visit)(const char *name, void *context),
+			 void *context)
 {
 	struct dm_task *task = list_devices(mirror);
 	int error = dm_call_run(task);
@@ -260,7 +262,7 @@ static int visit_members(const char *mirror, int (*visit)(const char *name))
 
 		count += !result;
 		if (!result && visit)
-			result = visit(names->name);
+			result = visit(names->name, context);
 		error = result && result != -ENXIO ? result : error;
 		names = names->next ? (const void *)((const char *)names + names->next) : NULL;
 	}
@@ -268,16 +270,47 @@ static int visit_members(const char *mirror, int (*visit)(const char *name))
 	return error ? error : count;
 }
 
+static int remove_member(const char *member, void *context)
+{
+	(void)context;
+	return dm_table_remove(member);
+}
+
 int label_member_detach_all(const char *name)
 {
-	int count = visit_members(name, dm_table_remove);
+	int count = visit_members(name, remove_member, NULL);
 
 	return count < 0 ? count : 0;
 }
 
 int label_member_count(const char *name)
 {
-	return visit_members(name, NULL);
+	return visit_members(name, NULL, NULL);
+}
+
+static bool take_unless_internal(void *user, const char *holder)
+{
+	char name[DEVICE_NAME_SIZE];
+	struct dm_state state;
+
+	if (block_tree_read(holder, "dm/name", name, sizeof(name)) &&
+	    dm_table_state(name, &state) == 0 && state.exists && !state.is_internal)
+		memcpy(user, name, sizeof(name));
+	return false;
+}
+
+static int find_user_of(const char *member, void *user)
+{
+	struct dm_state state;
+
+	if (dm_table_state(member, &state) == 0 && state.exists)
+		block_tree_holders(state.number, user, take_unless_internal);
+	return 0;
+}
+
+void label_member_find_user(const char *name, char user[DEVICE_NAME_SIZE])
+{
+	(void)visit_members(name, find_user_of, user);
 }
 
 /* --- disks that come and go --- */

@@ -10,6 +10,7 @@
 #ifndef CLOGD_DAEMONS_LABEL_MEMBER_H
 #define CLOGD_DAEMONS_LABEL_MEMBER_H
 
+#include "daemons/shared/dm/device_dm.h"
 #include "daemons/shared/labels/label_disk.h"
 
 bool label_mirror_is_labelled(const char *uuid);
@@ -30,6 +31,8 @@ int label_member_detach(const char *id);
 int label_member_detach_all(const char *name);
 /* How many of them exist, or a negative errno. */
 int label_member_count(const char *name);
+/* If a device that is none of clogd's internal ones is directly on them, `user` gets its name. Otherwise `user` stays as it is. */
+void label_member_find_user(const char *name, char user[DEVICE_NAME_SIZE]);
 /* Finds the devices for a list of labelled disks, by their UUIDs. A disk is absent if it has no device with a table. */
 int label_member_find_devices(const struct disk_list *list, struct disk_devices *devices);
 /* The disk below the device. -ENXIO: there is none. */

@@ -77,13 +77,24 @@ int labelled_device_read(const char *name, struct dm_table *table, struct mirror
 	return error == -ENXIO || error == -ENODATA ? read_line(name, table, line) : error;
 }
 
+/* The own target has no write device, which would lead to a top device that was renamed. The devices of its disks do. */
+static int recall_names(const char *name, struct legs_names *names)
+{
+	struct dm_state state;
+	int error = split_names_recall(name, names);
+
+	if (!error && dm_table_state(names->user, &state) == 0 && !state.exists)
+		label_member_find_user(name, names->user);
+	return error;
+}
+
 struct labelled_device_name labelled_device_name(const char *name)
 {
 	struct labelled_device_name present;
 	struct legs_names names;
 
 	(void)snprintf(present.text, sizeof(present.text), "%s",
-		       split_names_recall(name, &names) ? name : names.user);
+		       recall_names(name, &names) ? name : names.user);
 	return present;
 }
 
@@ -154,7 +165,7 @@ static int lock_stack(const struct legs_names *names)
 int labelled_device_remove(const char *name)
 {
 	struct legs_names names;
-	int error = split_names_recall(name, &names);
+	int error = recall_names(name, &names);
 	int lock = error ? error : lock_stack(&names);
 
 	if (lock < 0)
