@@ -73,7 +73,8 @@ def labelled_mirror_takes_no_discards(lab: Lab) -> None:
     node.run(f"dd if=/dev/zero of=/dev/mapper/dleg1 bs=256k count=1 seek={DATA_OFFSET >> 18} oflag=direct")
     status, said = node.verify("data")
     assert (status, said["zeroed"], said["discarded"]) == (1, 1, 0), said
-    assert_refused_by_table(node, "data")
+    if not lab.has_own_target:      # its table cannot be loaded without a daemon
+        assert_refused_by_table(node, "data")
 
 
 @scenario(**NEEDS | {"tags": ("discards",)})
