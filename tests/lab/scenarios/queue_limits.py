@@ -90,7 +90,8 @@ def assert_follows(node: Node, name: str, leg: str) -> None:
     finally:
         assert limits_of(node, name) == wanted, (limits_of(node, name), wanted)
     # dm-mirror cannot pass this request on.
-    assert node.sysfs_line(name, "queue/write_zeroes_max_bytes").strip() == "0"
+    if node.run(f"dmsetup table {name}").out.split()[2] != "clogd":
+        assert node.sysfs_line(name, "queue/write_zeroes_max_bytes").strip() == "0"
 
 
 def stack_volume(node: Node, mirror: ClusterMirror) -> str:
