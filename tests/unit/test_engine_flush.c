@@ -78,6 +78,23 @@ static void legs_without_a_cache_are_not_flushed(void **state)
 	harness_end(harness);
 }
 
+/* No new table tells the daemon when such a leg gets a cache. */
+static void legs_of_the_own_target_are_flushed_each_time(void **state)
+{
+	struct harness *harness = with_caches(DISK " nosync labelled own_target");
+
+	(void)state;
+	harness_mark_flush(harness, 1, LUID, 5);
+	harness_advance(harness, 1000);
+	answer(harness, LEGS_WITHOUT_CACHE);
+	harness_clear(harness, 1, LUID, 5);
+	harness_advance(harness, 20000);
+	assert_int_equal(harness_log(harness, 2).dirty, 1);
+	answer(harness, LEGS_WITHOUT_CACHE);
+	assert_int_equal(harness_log(harness, 2).dirty, 0);
+	harness_end(harness);
+}
+
 static void a_region_that_is_written_again_waits_for_the_next_flush(void **state)
 {
 	struct harness *harness = after_a_write(0);
@@ -369,6 +386,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_region_is_clean_when_the_legs_were_flushed),
 		cmocka_unit_test(legs_without_a_cache_are_not_flushed),
+		cmocka_unit_test(legs_of_the_own_target_are_flushed_each_time),
 		cmocka_unit_test(a_region_that_is_written_again_waits_for_the_next_flush),
 		cmocka_unit_test(after_a_flush_that_failed_it_stays_marked),
 		cmocka_unit_test(a_suspend_waits_for_the_legs),

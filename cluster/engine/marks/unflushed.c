@@ -191,6 +191,9 @@ bool unflushed_ended(struct engine *engine, struct locallog *log, int result)
 	unflushed->outdated = false;
 	if (outdated)
 		return false;
+	/* When a leg gets a cache, the kernel's mirror is reloaded, which ends the belief that there is none. The own target is not. */
+	if (result == LEGS_WITHOUT_CACHE && log->active && log->active->args.is_own_target)
+		result = 0;
 	if (result < 0 && !unflushed->retry_ms && unflushed->last == LAST_FLUSH_NONE)
 		node_report(engine, REPORT_WARNING,
 			    "%s: cannot flush the write caches of the legs: %s; regions stay dirty",
