@@ -123,8 +123,7 @@ static void tell_target_misses_a_leg(struct world *world)
 	STORY_AWAIT(world, target_of(world, 3)->has_failed);
 	story_legs(world)->broken[3][1] = false;
 	STORY_AWAIT(world, story_device(world, 3)->suspended);
-	STORY_AWAIT(world, !story_device(world, 3)->live->log->promised[5]);
-	story_run_ms(world, 2);
+	STORY_AWAIT(world, !story_device(world, 3)->suspended);
 	story_expect(world, !write->is_over || write->status == 0, "the write does not fail");
 	node_power_off(world->nodes[3]);
 	run_converge(world);
