@@ -15,8 +15,10 @@ noinst_PROGRAMS =
 EXTRA_PROGRAMS =
 check_PROGRAMS =
 TESTS =
-EXTRA_DIST = autogen.sh .clang-format .clang-tidy .ci .gitignore CHANGELOG.md CONTRIBUTING.md docs module scripts \
+EXTRA_DIST = autogen.sh .clang-format .clang-tidy .ci .gitignore CHANGELOG.md CONTRIBUTING.md docs scripts \
 	tests/.clang-tidy tests/bench
+# By name, because the tests put objects into these directories. The tests' sources name the other files.
+EXTRA_DIST += $(addprefix module/,Kbuild dkms.conf modules-load.conf main.c unanswered.h target/questions.h target/linux)
 CLEANFILES =
 FROM_TEMPLATES =
 dist_man5_MANS = man/clogd.conf.5
