@@ -184,9 +184,9 @@ uint64_t suspend_deadline(const struct engine *engine, const struct locallog *lo
 }
 
 /* The module's own target reports each write that has missed a leg, and leaves the end of its marks to the suspend. */
-static bool has_uncleared(const struct locallog *log, const struct instance *instance)
+static bool clears_its_marks(const struct instance *instance)
 {
-	return !instance->args.is_own_target && marks_any_uncleared(log, instance->one_leg);
+	return !instance->args.is_own_target;
 }
 
 /*
@@ -202,7 +202,8 @@ static bool has_come_to_rest(struct engine *engine, struct locallog *log,
 	if (tables->ending_ms == 0)
 		tables->ending_ms = engine->now_ms;
 	flushed = marks_flush_at_end(engine, log, tables->ending_ms);
-	if (has_uncleared(log, instance) && engine->now_ms < tables->ending_ms + LATE_CLEARS_MS)
+	if (clears_its_marks(instance) && marks_any_uncleared(log, instance->one_leg) &&
+	    engine->now_ms < tables->ending_ms + LATE_CLEARS_MS)
 		return false;
 	return flushed || engine->now_ms >= tables->ending_ms + FLUSH_MS;
 }
@@ -210,9 +211,9 @@ static bool has_come_to_rest(struct engine *engine, struct locallog *log,
 /* Its kernel goes on writing them to one leg when it resumes this table. */
 static void miss_uncleared(struct engine *engine, struct locallog *log, struct instance *instance)
 {
-	if (PLANTED(FORGET_UNCLEARED) || !has_uncleared(log, instance))
+	if (PLANTED(FORGET_UNCLEARED) || !clears_its_marks(instance) ||
+	    !marks_miss_uncleared(log, instance->one_leg))
 		return;
-	(void)marks_miss_uncleared(log, instance->one_leg);
 	silentfailure_noticed(engine, log, instance);
 	oneleg_keep(engine, log->uuid);
 }
