@@ -6,6 +6,7 @@ with the share of the daemon and of all other threads. This overstates copies, b
 for each instruction, and it shows nothing of locks and caches.
 """
 import contextlib
+import functools
 from typing import Callable, ContextManager, Iterator
 
 from lablib.cluster import Lab
@@ -22,6 +23,7 @@ DISKS = ("/dev/mapper/dram0", "/dev/mapper/dram1")
 REQUESTS = (("write 4 KiB", "write", "4096 5000"), ("read 4 KiB", "read", "4096 5000"),
             ("write 256 KiB", "write", "262144 300"), ("read 256 KiB", "read", "262144 300"))
 LOOP_S = 600
+Loader = Callable[[Lab, list[Node]], None]
 
 
 @contextlib.contextmanager
@@ -54,24 +56,17 @@ def _labelled(lab: Lab) -> Iterator[str]:
 
 
 @contextlib.contextmanager
-def _with_module(lab: Lab) -> Iterator[str]:
-    load_module(lab, lab.nodes)
+def _with_module(load: Loader, unload: Loader, lab: Lab) -> Iterator[str]:
+    load(lab, lab.nodes)
     with _labelled(lab) as path:
         yield path
-    unload_module(lab, lab.nodes)
-
-
-@contextlib.contextmanager
-def _with_target(lab: Lab) -> Iterator[str]:
-    load_target(lab, lab.nodes)
-    with _labelled(lab) as path:
-        yield path
-    unload_target(lab, lab.nodes)
+    unload(lab, lab.nodes)
 
 
 DEVICES: dict[str, Callable[[Lab], ContextManager[str]]] = {
     "disk": _one_disk, "linear": _linear, "md": _md,
-    "labelled-target": _with_target, "labelled-module": _with_module, "labelled": _labelled}
+    "labelled-target": functools.partial(_with_module, load_target, unload_target),
+    "labelled-module": functools.partial(_with_module, load_module, unload_module), "labelled": _labelled}
 
 
 def _make_disks(node: Node) -> None:
