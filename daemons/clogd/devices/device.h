@@ -57,7 +57,7 @@ void devices_refresh(struct devices *devices);
 void devices_refresh_seldom(struct devices *devices);
 /* The name of the device that has the log, as of the last refresh, or "". */
 const char *device_name(const struct devices *devices, const char *uuid);
-/* What the kernel calls that device's log: userspace, or clogd with the module dm-log-clogd; or "". */
+/* What the kernel calls that device's log: one of the MIRROR_LOG_OF_* (mirror_line.h), or "". */
 const char *device_kernel_log(const struct devices *devices, const char *uuid);
 /* The name of each device that has such a log, as of the last refresh. */
 void devices_visit(const struct devices *devices, void *context,

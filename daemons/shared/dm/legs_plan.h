@@ -10,9 +10,9 @@
  * So no read reaches a leg that lacks data, and a bad sector fails only its own reads, where the mirror target would give
  * up the only complete leg. The kernel has no mirror of one leg, so a device that discards writes stands in for the second.
  *
- * Without the module's own target, a labelled mirror is always split, because the mirror target asks the daemon before each read. While several of its legs have
- * all data, NAME-clogd-read is a mirror of these with a log in the kernel's memory. It is never written, and repeats a failed
- * read on the next leg.
+ * Without the module's own target, a labelled mirror is always split, because the mirror target asks the daemon before each
+ * read. While several of its legs have all data, NAME-clogd-read is a mirror of these with a log in the kernel's memory. It is
+ * never written, and repeats a failed read on the next leg.
  *
  * A device takes flushes only if one below it had a write cache when its table was loaded, and the same goes for each device that
  * is stacked on the mirror. Legs with a cache may come later. So NAME-clogd-read, which gets no flushes, always claims to have one.

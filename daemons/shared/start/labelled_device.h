@@ -34,8 +34,9 @@ struct labelled_start {
 	bool is_nosync;
 };
 /*
- * Makes the three devices of a split mirror, or one with the own target if its module is loaded. All I/O waits until clogd has accepted that table, or replaced it. Returns when udev
- * has made the links of the top device, or when I/O has waited for 30 s. A failure leaves no device, and activity.h names it.
+ * Makes the three devices of a split mirror, or one with the own target if its module is loaded. All I/O waits until clogd has
+ * accepted that table, or replaced it. Returns when udev has made the links of the top device, or when I/O has waited for 30 s.
+ * A failure leaves no device, and activity.h names it.
  */
 int labelled_device_create(const char *name, const struct labelled_start *start);
 
