@@ -78,25 +78,31 @@ def build_module(lab, source: str = SOURCE, name: str = "dm-log-clogd") -> str:
     return module
 
 
+def _load(lab, nodes: Sequence, name: str, path: str) -> None:
+    lab.each(lambda node: node.run(f"grep -q ^{name} /proc/modules || insmod {path}"), nodes)
+
+
+def _unload(lab, nodes: Sequence, name: str) -> None:
+    lab.each(lambda node: node.run(f"! grep -q ^{name} /proc/modules || rmmod {name}"), nodes)
+
+
 def load_target(lab, nodes: Sequence) -> None:
     """Loads dm-clogd, with which labelled mirrors get the own target."""
-    path = os.path.join(build_module(lab).removesuffix(".ko"), "dm-clogd.ko")
-    lab.each(lambda node: node.run(f"grep -q ^dm_clogd /proc/modules || insmod {path}"), nodes)
+    _load(lab, nodes, "dm_clogd", os.path.join(build_module(lab).removesuffix(".ko"), "dm-clogd.ko"))
 
 
 def unload_target(lab, nodes: Sequence) -> None:
-    lab.each(lambda node: node.run("! grep -q ^dm_clogd /proc/modules || rmmod dm_clogd"), nodes)
+    _unload(lab, nodes, "dm_clogd")
 
 
 def load_module(lab, nodes: Sequence) -> None:
     """Where it is not loaded yet."""
-    path = build_module(lab)
-    lab.each(lambda node: node.run(f"grep -q ^dm_log_clogd /proc/modules || insmod {path}"), nodes)
+    _load(lab, nodes, "dm_log_clogd", build_module(lab))
 
 
 def unload_module(lab, nodes: Sequence) -> None:
     """Where it is loaded."""
-    lab.each(lambda node: node.run("! grep -q ^dm_log_clogd /proc/modules || rmmod dm_log_clogd"), nodes)
+    _unload(lab, nodes, "dm_log_clogd")
 
 
 @contextlib.contextmanager
