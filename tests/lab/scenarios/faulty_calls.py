@@ -25,6 +25,7 @@ PATIENCE_S = 40
 RING_BYTES = 128 << 10
 # Three for its tables, and three for its disks and its log. The device for the tail of the read device goes a moment later.
 DEVICES = 6
+DEVICES_WITH_TARGET = 4
 # libdevmapper never repeats its first call, and may hide the error.
 FIRST_CONTACT = re.compile(f"cannot reach clogd: {ERROR}|cannot find its devices: ({ERROR}|Input/output error)")
 # How the status names these calls. Those for the devices of disks, and for the tail of the read device, are part of other steps.
@@ -166,6 +167,7 @@ def calls_of_a_start_and_a_stop_fail(lab: Lab, one_in: int) -> None:
     """The command succeeds. Only if it reaches neither clogd nor device-mapper does it say so, and change nothing."""
     faults = Faults(lab, one_in)
     problems = []
+    when_up = DEVICES_WITH_TARGET if lab.has_own_target else DEVICES
 
     def run(is_start: int) -> None:
         words = ("up" if is_start else "down", "--local", "data")
@@ -175,10 +177,10 @@ def calls_of_a_start_and_a_stop_fail(lab: Lab, one_in: int) -> None:
         devices = [name for name in faults.node.run("dmsetup ls").out.split() if re.fullmatch("data.*(?<!-zero)", name)]
         if result.status:
             lab.note(faults.output().strip())
-            if not (FIRST_CONTACT.search(faults.output()) and len(devices) == (0 if is_start else DEVICES)):
+            if not (FIRST_CONTACT.search(faults.output()) and len(devices) == (0 if is_start else when_up)):
                 problems.append((words[0], call, faults.output()))
             must(faults.node, *words)
-        elif len(devices) != (DEVICES if is_start else 0):
+        elif len(devices) != (when_up if is_start else 0):
             problems.append((words[0], call, devices))
             must(faults.node, *words)
         lab.each(write, lab.nodes if is_start else [lab[1]])
