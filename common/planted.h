@@ -141,6 +141,16 @@
 	BUG(TARGET_KEEPS_REGIONS, "target-keeps-regions", "it clears a region of its extent")      \
 	BUG(TARGET_READS_ANY_LEG, "target-reads-any-leg",                                          \
 	    "it falls back on a leg that lacks data")                                              \
+	BUG(TARGET_FORGETS_FAILURE, "target-forgets-failure",                                      \
+	    "a write ends that a leg in use lacks")                                                \
+	BUG(DROP_UNOFFERED, "drop-unoffered",                                                      \
+	    "a leg is dropped in place while a node may read it")                                  \
+	BUG(OFFER_EARLY, "offer-early",                                                            \
+	    "a node offers a layout while its target reads other legs")                            \
+	BUG(DROP_UNSECURED, "drop-unsecured",                                                      \
+	    "a leg is dropped in place before the labels say so")                                  \
+	BUG(DROP_UNSAVED, "drop-unsaved",                                                          \
+	    "the next daemon is not told that a table has dropped a leg")                          \
 	BUG(TARGET_READS_UNASKED, "target-reads-unasked", "it reads on after a suspend")           \
 	BUG(LATE_WORD, "late-word", "a paused daemon calls a node down that is back")              \
 	BUG(WATCH_BESIDE_SLOTS, "watch-beside-slots", "legs are compared while marks may come late")

@@ -5,6 +5,7 @@
 
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/disk/logprobe.h"
 #include "cluster/engine/marks/slot.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/progress.h"
@@ -56,6 +57,9 @@ void completions_take(struct engine *engine, const struct disk_result *result)
 	case DISK_FOR_OWN_SLOT:
 		slot_written(engine, job.log, job.result.result);
 		progress_log(engine, job.log);
+		break;
+	case DISK_FOR_PROBE:
+		logprobe_ended(engine, &job);
 		break;
 	case DISK_FOR_WRITE:
 	case DISK_FOR_CLEANING:

@@ -68,7 +68,7 @@ bool deadline_log_may_rest(const struct engine *engine, const struct locallog *l
 	    !regionset_is_empty(own->working))
 		return false;
 	if (!log->active || log->active->state != INSTANCE_ACTIVE || log->active->suspending ||
-	    log->active->needs_table || log->active->wants_table ||
+	    log->active->in_place.step || log->active->needs_table || log->active->wants_table ||
 	    log->active->count.asked_all > 0 || !regionset_is_empty(log->active->one_leg) ||
 	    log->pending || locallog_refused_table(log))
 		return false;

@@ -13,6 +13,7 @@
 #include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/label_check.h"
 #include "cluster/engine/disk/logdisk.h"
+#include "cluster/engine/disk/logprobe.h"
 #include "cluster/engine/disk/lost_writes.h"
 #include "cluster/engine/engine_membership.h"
 #include "cluster/engine/hangs/hangs.h"
@@ -44,6 +45,7 @@
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/errors/silentfailure.h"
 #include "cluster/engine/tables/errors/synccount.h"
+#include "cluster/engine/tables/in_place.h"
 #include "cluster/engine/tables/log/unmarked.h"
 #include "cluster/engine/tables/orders.h"
 #include "cluster/engine/tables/othermirror.h"
@@ -152,6 +154,7 @@ static void finish(struct engine *engine)
 	if (engine->any_queued)
 		requests_start_over(engine);
 	reconciler_follow(engine);
+	logprobe_follow(engine);
 	commands_follow(engine);
 	if (outbox_is_empty(engine->outbox))
 		membership_pump(engine->membership);
@@ -555,6 +558,26 @@ void engine_legs_changed(struct engine *engine, uint64_t now_ms, const char *uui
 	finish(engine);
 }
 
+bool engine_is_hurried(const struct engine *engine)
+{
+	return legs_are_any_hurried(engine);
+}
+
+void engine_saves_ended(struct engine *engine, uint64_t now_ms, const char *uuid)
+{
+	arrive(engine, now_ms);
+	in_place_saves_ended(engine, uuid);
+	finish(engine);
+}
+
+void engine_labels_secured(struct engine *engine, uint64_t now_ms, const char *uuid,
+			   uint32_t devices_id, int result)
+{
+	arrive(engine, now_ms);
+	in_place_labels_secured(engine, uuid, devices_id, result);
+	finish(engine);
+}
+
 void engine_note_change_cause(struct engine *engine, const char *uuid, const char *cause)
 {
 	reconciler_note_cause(engine, uuid, cause);
@@ -741,6 +764,7 @@ static void tick_log(struct engine *engine, struct locallog *log)
 		activity_settle(engine, log);
 	logdisk_tell_written(engine, log);
 	silentfailure_follow(engine, log);
+	in_place_follow(engine, log);
 	orders_follow(engine, log);
 	progress_table(engine, log);
 	log->resting = !trend_follow(engine, log) && deadline_log_may_rest(engine, log);

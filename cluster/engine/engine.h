@@ -88,6 +88,12 @@ void engine_legs_seen(struct engine *engine, uint64_t now_ms, const char *uuid, 
 /* `ready_id`: the device is suspended, and a table with this number is loaded; 0: it is in use. */
 void engine_legs_changed(struct engine *engine, uint64_t now_ms, const char *uuid, int result,
 			 uint32_t ready_id);
+/* Writes wait for legs to be dropped in place, which takes a moment. Routine work that takes the processor should wait. */
+bool engine_is_hurried(const struct engine *engine);
+/* The answers to ports->await_saves and ports->secure_labels. `devices_id`: of the layout. */
+void engine_saves_ended(struct engine *engine, uint64_t now_ms, const char *uuid);
+void engine_labels_secured(struct engine *engine, uint64_t now_ms, const char *uuid,
+			   uint32_t devices_id, int result);
 /*
  * Before each engine_legs_changed(): which step has failed and why, such as "cannot suspend m: Out of memory". "": none has, or the
  * result is one that the reconciler can explain, such as those of stack_result().

@@ -60,6 +60,7 @@ static void lose_track(struct engine *engine)
 	unseen_follow_state(engine);
 	legs_lost_track(engine);
 	reconciler_lost_track(engine);
+	reconciler_forget_offers(engine);
 }
 
 static int port_load(void *context, const void *bytes, size_t size)
@@ -159,6 +160,7 @@ static void port_apply_view(void *context, const struct view *view)
 	struct engine *engine = context;
 
 	replica_advance(engine->replica);
+	reconciler_forget_offers(engine);
 	for (size_t i = 0; i < view->change_count; i++)
 		apply_change(engine, view->changes[i].node, view->changes[i].change);
 	peers_follow_all(engine);

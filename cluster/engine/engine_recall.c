@@ -95,6 +95,8 @@ bool engine_recall(struct engine *engine, const struct saved *saved)
 	case SAVED_LABELLED_TABLE:
 		livetable_recall_labelled(engine, uuid);
 		break;
+	case SAVED_DROPPED:
+		return livetable_recall_dropped(engine, saved);
 	case SAVED_ERROR:
 		livetable_recall_error(engine, uuid);
 		break;

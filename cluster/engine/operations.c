@@ -27,6 +27,7 @@
 #include "cluster/engine/stack/reconciler.h"
 #include "cluster/engine/tables/attach.h"
 #include "cluster/engine/tables/errors/logfailure.h"
+#include "cluster/engine/tables/in_place.h"
 #include "cluster/engine/tables/log/newtable.h"
 #include "cluster/engine/tables/log/unmarked.h"
 #include "cluster/engine/tables/rejoin.h"
@@ -98,8 +99,10 @@ static void local_effects(struct engine *engine, struct locallog *log, uint32_t 
 		own_operation(engine, log, op, outcome);
 	else if (!outcome->refused)
 		newtable_heard(log, origin, op);
+	in_place_hear(engine, log, origin, op, outcome);
 	/* A node that joins later may be the one that knows. */
-	if ((op->kind == OP_LEGS || op->kind == OP_RECORD || op->kind == OP_PROPOSAL) &&
+	if ((op->kind == OP_DROP || op->kind == OP_LEGS || op->kind == OP_RECORD ||
+	     op->kind == OP_PROPOSAL) &&
 	    membership_is_live(engine->membership) && rejoin_is_outdated(engine, log))
 		rejoin_by_attach(engine, log);
 	if (op->kind == OP_WANT)
@@ -163,6 +166,8 @@ static void follow_legs(struct engine *engine, uint32_t origin, const struct wir
 			identity_trust_generations(engine, op->uuid);
 		if (legs_table_used(engine, op->uuid, &op->attach))
 			reconciler_cancel(engine, op->uuid);
+	} else if (op->kind == OP_DROP && !outcome->refused) {
+		legs_dropped_in_place(engine, op->uuid, &op->attach);
 	} else if (op->kind == OP_PRESENT) {
 		reconciler_follow_nodes(engine);
 		legs_other_came(engine);
@@ -217,7 +222,7 @@ static void follow_disk(struct engine *engine, struct locallog *log, uint32_t or
 		logdisk_note_changed(engine, log);
 	if (op->kind == OP_FOUND && outcome->bits_changed)
 		logdisk_rewrite_regions(engine, log, op->marked);
-	else if ((foreign || is_found) && outcome->bits_changed)
+	else if ((foreign || is_found || op->kind == OP_DROP) && outcome->bits_changed)
 		logdisk_rewrite(engine, log, outcome->changed_from);
 	if (foreign && is_waited_for(op))
 		logdisk_others_wait(engine, log, op->kind == OP_ATTACH || op->kind == OP_REJOIN);
@@ -237,6 +242,7 @@ static void apply_one(struct engine *engine, uint32_t origin, const struct wire_
 	if (engine->watches)
 		regionwatch_hear(engine, origin, op);
 	follow_legs(engine, origin, op, &outcome);
+	reconciler_hear_offers(engine, origin, op);
 	identity_hear(engine, origin, op);
 	proposals_hear(engine, origin, op);
 	follow_news(engine, origin, op);

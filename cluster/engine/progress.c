@@ -11,6 +11,7 @@
 #include "cluster/engine/stack/preference.h"
 #include "cluster/engine/tables/attach.h"
 #include "cluster/engine/tables/errors/logfailure.h"
+#include "cluster/engine/tables/in_place.h"
 #include "cluster/engine/tables/orders.h"
 #include "cluster/engine/tables/resume.h"
 #include "cluster/engine/tables/suspend.h"
@@ -43,6 +44,7 @@ void progress_log(struct engine *engine, struct locallog *log)
 	logfailure_answer_unheld(engine, log);
 	unflushed_follow_resync(engine, log);
 	preference_follow(engine, log->uuid);
+	in_place_follow(engine, log);
 	orders_follow(engine, log);
 	reports_follow(engine, log);
 }

@@ -18,6 +18,7 @@
 #include "cluster/engine/tables/errors/logfailure.h"
 #include "cluster/engine/tables/errors/silentfailure.h"
 #include "cluster/engine/tables/errors/synccount.h"
+#include "cluster/engine/tables/in_place.h"
 #include "cluster/engine/tables/log/unmarked.h"
 #include "cluster/engine/tables/orders.h"
 #include "cluster/engine/tables/rejoin.h"
@@ -33,8 +34,11 @@ static void is_clean(struct engine *engine, struct locallog *log, struct instanc
 	uint64_t region = request->regions[0];
 	bool clean;
 
-	if (orders_answer(engine, log, instance, request))
+	if (orders_answer(engine, log, instance, request)) {
+		in_place_follow(engine, log);
+		orders_follow(engine, log);
 		return;
+	}
 	if (ulog_is_range(region)) {
 		reply_u64(engine, request, extents_lend(engine, log, instance, region));
 		return;

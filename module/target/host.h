@@ -38,12 +38,16 @@ void host_end_jobs(struct target *target);
 /* Makes the daemon look at the letters. */
 void host_announce_error(struct target *target);
 
-/* Begins to write the same bytes to all legs, or to flush them. target_write_ended() follows. */
-void host_write(struct target *target, struct target_io *io);
+/* From now on, the table's words and status have only these legs, and that device-set number. */
+void host_show_legs(struct target *target, unsigned int legs, uint32_t devices_id);
+
+/* Begins to write the same bytes to these legs, or to flush them. target_write_ended() follows. */
+void host_write(struct target *target, struct target_io *io, unsigned int legs);
 /* Begins to read `io->leg`. target_read_ended() follows. */
 void host_read(struct target *target, struct target_io *io);
-/* Copies the region from the first leg to all others. Returns a bit for each leg that has failed. */
-unsigned int host_copy(struct target *target, uint32_t region);
+/* Copies the region from the leg `source` to the others of `legs`. Returns the legs that have failed. */
+unsigned int host_copy(struct target *target, uint32_t region, unsigned int source,
+		       unsigned int legs);
 
 /* --- Requests to the daemon. All but host_clear() wait until a daemon answers --- */
 

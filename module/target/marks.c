@@ -52,7 +52,7 @@ static unsigned int collect_ended(struct target *target, struct mark_table *tabl
 {
 	unsigned int count = 0;
 
-	if (!table->counts[MARK_CLOSED] || (target->has_failed && !PLANTED(TARGET_CLEARS_FAILED)))
+	if (!table->counts[MARK_CLOSED] || (target->failed_legs && !PLANTED(TARGET_CLEARS_FAILED)))
 		return 0;
 	(void)writes_have_ended(target, target->epoch);
 	for (; *place < mark_table_size(table) && count < TARGET_BATCH_MAX; ++*place) {
@@ -109,7 +109,7 @@ static void open_or_close(struct target *target, struct mark_table *table, struc
 static bool wants_extent(struct target *target, uint32_t region)
 {
 	if ((target->orders & (ORDER_REUSE_MARKS | ORDER_RESYNC)) != ORDER_REUSE_MARKS ||
-	    target->leg_count == 1 || writes_find_mark(target, region) ||
+	    !(target->legs & (target->legs - 1)) || writes_find_mark(target, region) ||
 	    !mark_table_has_place(&target->extents, region >> target->extent_order))
 		return false;
 	if (!target->pause_left)
@@ -152,7 +152,7 @@ static void add_to_batch(struct target *target, struct batch *batch, struct targ
 {
 	struct mark *mark = writes_find_mark(target, io->region);
 
-	if (target->has_failed || io->region == target->copying ||
+	if (target->failed_legs || io->region == target->copying ||
 	    (mark && mark->state == MARK_OPEN)) {
 		writes_admit(target, io, WRITE_NEEDS_LEASE, ready);
 		return;
@@ -245,8 +245,8 @@ void marks_run(struct target *target)
 	end_closed(target, &target->extents);
 	if (may_mark(target))
 		host_wake(target, TARGET_JOB_MARKS, 0);
-	else if (target->unmarked.count || (!target->has_failed && (has_marks(&target->regions) ||
-								    has_marks(&target->extents))))
+	else if (target->unmarked.count || (!target->failed_legs && (has_marks(&target->regions) ||
+								     has_marks(&target->extents))))
 		host_wake(target, TARGET_JOB_MARKS, age_period_ms(target));
 	host_unlock(target);
 }

@@ -14,13 +14,38 @@ static void take_orders(struct target *target, uint32_t orders, uint64_t asked_m
 		/* That may have been all that the daemon wanted. */
 		host_wake(target, TARGET_JOB_ORDERS, 0);
 	}
+	/* The other nodes wait until the daemon knows that. */
+	if (ORDERS_READABLE(orders) && ORDERS_READABLE(target->orders) & ~orders)
+		host_wake(target, TARGET_JOB_ORDERS, 0);
+	if (ORDERS_READABLE(orders))
+		target->source = (uint32_t)__builtin_ctz(orders);
 	WRITE_ONCE(target->orders, orders);
 	smp_store_release(&target->lease_until_ms, may_reuse ? asked_ms + TARGET_LEASE_MS : 0);
 	WRITE_ONCE(target->renew_ms, asked_ms + TARGET_LEASE_MS / 2);
-	if (!(orders & ORDER_RESYNC))
-		return;
-	host_wake(target, TARGET_JOB_RESYNC, 0);
-	host_wake(target, TARGET_JOB_ORDERS, TARGET_POLL_MS);
+	if (orders & ORDER_RESYNC)
+		host_wake(target, TARGET_JOB_RESYNC, 0);
+	if (orders & ORDER_RESYNC || target->failed_legs)
+		host_wake(target, TARGET_JOB_ORDERS, TARGET_POLL_MS);
+}
+
+static uint64_t make_question(const struct target *target)
+{
+	return QUESTION_ORDERS |
+	       FACTS_OF_LEGS(target->shown_legs, ORDERS_READABLE(target->orders)) |
+	       (target->orders & ORDER_REUSE_MARKS ? 0 : FACT_ANEW) |
+	       (target->failed_legs ? FACT_FAILED : 0);
+}
+
+/* Only this job changes `legs` and `shown_legs`. */
+static void show_legs(struct target *target)
+{
+	uint32_t devices_id = host_ask(target, QUESTION_NUMBER | target->legs);
+
+	if (devices_id) {
+		host_show_legs(target, target->legs, devices_id);
+		target->shown_legs = target->legs;
+	}
+	host_wake(target, TARGET_JOB_ORDERS, devices_id ? 0 : TARGET_POLL_MS);
 }
 
 void orders_run(struct target *target)
@@ -35,18 +60,22 @@ void orders_run(struct target *target)
 	WRITE_ONCE(target->is_used, false);
 	queue_put_back(&writes, &target->unleased);
 	queue_put_back(&reads, &target->unordered_reads);
-	question = target->orders & ORDER_REUSE_MARKS ? QUESTION_ORDERS : QUESTION_ORDERS_ANEW;
+	question = make_question(target);
 	host_unlock(target);
 
 	orders = host_ask(target, question);
 
 	host_lock(target);
 	/* A mark that is being made now was asked for before this answer. */
-	target->lapses += question == QUESTION_ORDERS_ANEW;
+	target->lapses += !!(question & FACT_ANEW);
 	take_orders(target, orders, asked_ms);
 	/* These need no lease, or a daemon that takes longer than a lease to answer would stop all writes. */
 	while ((io = queue_pop(&writes)))
 		writes_admit(target, io, WRITE_NEEDS_MARK, &ready);
 	writes_unlock_and_begin(target, &ready);
+	if (ORDERS_DROPPED(orders) & target->legs)
+		writes_drop_legs(target, ORDERS_DROPPED(orders));
 	reads_follow_orders(target, &reads);
+	if (target->shown_legs != target->legs)
+		show_legs(target);
 }

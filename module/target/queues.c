@@ -51,7 +51,7 @@ void queues_unlock(struct target *target)
 
 	if (takes_back)
 		queue_put_back(&ended, &target->unordered_reads);
-	if (takes_back || (target->is_suspending && target->has_failed)) {
+	if (takes_back || (target->is_suspending && target->failed_legs)) {
 		queue_put_back(&ended, &target->unmarked);
 		queue_put_back(&ended, &target->blocked);
 		queue_put_back(&ended, &target->unleased);

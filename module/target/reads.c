@@ -8,28 +8,27 @@
 /* A leg that fails all reads would cause an event for each. */
 #define ANNOUNCE_MS 1000
 
-static unsigned int count_readable(const struct target *target, uint32_t orders)
+static unsigned int readable_legs(const struct target *target, uint32_t orders)
 {
-	return ORDERS_READABLE(orders) < target->leg_count && !PLANTED(TARGET_READS_ANY_LEG)
-		       ? ORDERS_READABLE(orders)
-		       : target->leg_count;
+	return READ_ONCE(target->legs) &
+	       (PLANTED(TARGET_READS_ANY_LEG) ? QUESTIONS_ALL_LEGS : ORDERS_READABLE(orders));
 }
 
 /* False: the orders name no leg that the read has not tried. */
 static bool choose_leg(struct target *target, struct target_io *io, uint32_t orders)
 {
-	unsigned int readable = count_readable(target, orders);
+	unsigned int untried = readable_legs(target, orders) & ~(unsigned int)io->tried;
 	unsigned int best = ORDERS_FIRST(orders);
 
-	io->is_spread = orders & ORDER_SPREAD_READS && !io->tried;
-	if (io->tried & 1U << best)
-		best = (unsigned int)__builtin_ctz(~(unsigned int)io->tried);
-	if (best >= readable)
+	if (!untried)
 		return false;
+	if (!(untried & 1U << best))
+		best = (unsigned int)__builtin_ctz(untried);
+	io->is_spread = orders & ORDER_SPREAD_READS && !io->tried;
 	if (io->is_spread) {
-		for (unsigned int leg = 0; leg < readable; leg++)
-			if (atomic_read(&target->spread_reads[leg]) <
-			    atomic_read(&target->spread_reads[best]))
+		for (unsigned int leg = 0; leg < target->leg_count; leg++)
+			if (untried & 1U << leg && atomic_read(&target->spread_reads[leg]) <
+							   atomic_read(&target->spread_reads[best]))
 				best = leg;
 		atomic_inc(&target->spread_reads[best]);
 	}
@@ -56,19 +55,28 @@ bool target_read(struct target *target, struct target_io *io)
 	return false;
 }
 
+static void note_failure(struct target *target, unsigned int leg)
+{
+	if (target->letters[leg] == 'A')
+		target->letters[leg] = 'r';
+	if (host_now_ms(target) < target->announce_ms)
+		return;
+	target->announce_ms = host_now_ms(target) + ANNOUNCE_MS;
+	target->has_new_error = true;
+}
+
+/* A leg that was dropped while the read was under way may have got other contents since. */
 bool target_read_ended(struct target *target, struct target_io *io, bool success)
 {
+	bool is_in_use = READ_ONCE(target->legs) & 1U << io->leg;
+
 	if (io->is_spread)
 		atomic_dec(&target->spread_reads[io->leg]);
-	if (success)
+	if (success && is_in_use)
 		return true;
 	host_lock(target);
-	if (target->letters[io->leg] == 'A')
-		target->letters[io->leg] = 'r';
-	if (host_now_ms(target) >= target->announce_ms) {
-		target->announce_ms = host_now_ms(target) + ANNOUNCE_MS;
-		target->has_new_error = true;
-	}
+	if (is_in_use)
+		note_failure(target, io->leg);
 	queue_add(&target->failed_reads, io);
 	host_wake(target, TARGET_JOB_ERRORS, 0);
 	host_unlock(target);
@@ -87,7 +95,7 @@ void reads_repeat_failed(struct target *target)
 	while ((io = queue_pop(&reads))) {
 		if (choose_leg(target, io, READ_ONCE(target->orders)))
 			host_read(target, io);
-		else if (io->tried == (1U << target->leg_count) - 1)
+		else if (!(READ_ONCE(target->legs) & ~(unsigned int)io->tried))
 			host_end(target, io, HOST_FAILURE);
 		else
 			await_orders(target, io, 0);

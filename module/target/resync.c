@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * TARGET_JOB_RESYNC. The daemon hears of a failed copy and of a failed write by the same request, and tells them apart by the
- * region that it has given out. So one job reports both, and a failed write only between two copies.
+ * region that it has given out. So one job reports both, and a failed write only between two copies. Its mark stands for the report
+ * until a suspend.
  */
 #include "target_internal.h"
 
@@ -50,17 +51,21 @@ static void report_failed_writes(struct target *target)
 /* Writes stay away until the report is answered, because the daemon repairs bad sectors meanwhile. */
 static void copy(struct target *target, uint32_t region)
 {
-	unsigned int failed_legs;
+	unsigned int failed_legs, source, legs;
 
 	host_lock(target);
 	WRITE_ONCE(target->copying, region);
 	if (writes_find_mark(target, region) && !PLANTED(TARGET_COPIES_AT_ONCE))
 		wait_for_writes(target);
+	source = target->source;
+	legs = target->legs;
 	host_unlock(target);
-	failed_legs = host_copy(target, region);
+	failed_legs = host_copy(target, region, source, legs);
 	if (failed_legs) {
 		host_lock(target);
 		writes_note_failure(target, failed_legs, 'S');
+		target->has_new_error = true;
+		host_wake(target, TARGET_JOB_ERRORS, 0);
 		host_unlock(target);
 	}
 	host_report(target, region, !failed_legs);
@@ -88,9 +93,9 @@ static void copy_next_region(struct target *target)
 void resync_run(struct target *target)
 {
 	host_lock(target);
-	if (target->unreported.count)
+	if (target->unreported.count && target->is_suspending)
 		report_failed_writes(target);
-	else if (!target->is_suspending && !target->has_failed)
+	else if (!target->is_suspending && !target->failed_legs)
 		copy_next_region(target);
 	queues_unlock(target);
 }

@@ -12,6 +12,7 @@ void target_init(struct target *target, unsigned int leg_count, uint64_t region_
 		 uint32_t region_sectors)
 {
 	target->leg_count = leg_count;
+	target->legs = target->shown_legs = (1U << leg_count) - 1;
 	for (unsigned int leg = 0; leg < leg_count; leg++)
 		target->letters[leg] = 'A';
 	while (target->extent_order < EXTENT_ORDER_MAX &&
@@ -38,6 +39,11 @@ static void follow_errors(struct target *target)
 	if (has_new_error)
 		host_announce_error(target);
 	reads_repeat_failed(target);
+}
+
+void target_wake(struct target *target)
+{
+	host_wake(target, TARGET_JOB_ORDERS, 0);
 }
 
 /* A request after POSTSUSPEND could make the kernel's log reconnect, and the daemon would take the table for live. */
@@ -70,6 +76,8 @@ void target_begin_suspend(struct target *target)
 {
 	host_lock(target);
 	target->is_suspending = true;
+	if (target->unreported.count)
+		host_wake(target, TARGET_JOB_RESYNC, 0);
 	queues_unlock(target);
 	host_wait(target, has_no_work);
 }
@@ -86,7 +94,8 @@ void target_end_suspend(struct target *target)
 	if (!PLANTED(TARGET_READS_UNASKED))
 		target->orders = 0;
 	target->lease_until_ms = target->mark_again_ms = 0;
-	target->has_failed = target->is_used = false;
+	target->failed_legs = 0;
+	target->is_used = false;
 	host_unlock(target);
 }
 

@@ -4,7 +4,7 @@
  * docs/target.md says why these rules are safe. The code here has no locks, I/O or clock of its own. It gets them from its host
  * (host.h), which is the kernel (linux/) or the simulator (tests/sim/kernel/own_target.c).
  *
- * One struct target serves one table, so its legs never change. Times are in ms, of a clock that goes on while the machine sleeps.
+ * One struct target serves one table. It can drop legs, but gets no new ones. A set of legs has a bit for each index. Times are in ms, of a clock that goes on while the machine sleeps.
  */
 #ifndef CLOGD_MODULE_TARGET_TARGET_H
 #define CLOGD_MODULE_TARGET_TARGET_H
@@ -48,31 +48,37 @@ struct target {
 
 	/* Reads and writes load these without the lock. They change a few times per second, or with a copy. */
 	uint32_t orders; /* the daemon's last answer (questions.h) */
+	uint32_t legs;   /* in use */
 	uint32_t epoch;
 	uint32_t copying; /* the region, or TARGET_NO_REGION */
-	bool has_failed; /* a write or a flush: no write begins and no mark ends until the next suspend */
+	/* In use, and have failed a write or a flush. No write begins and no mark ends until these are dropped, or the next suspend. */
+	uint32_t failed_legs;
 	bool is_used; /* since the last question, so the next one is planned */
 	uint64_t lease_until_ms;
 	uint64_t renew_ms;
 	struct mark_table regions, extents;
 
+	uint32_t shown_legs; /* by host_show_legs(); only TARGET_JOB_ORDERS uses it */
+
 	/* The rest needs the lock. */
 	bool is_suspending, is_suspended;
+	uint32_t
+		source; /* of copies: the first leg that the last orders with any have called readable */
 	bool has_work;          /* the daemon has given out a region to copy, or may be doing so */
 	uint32_t ended_epoch;   /* all writes of this epoch and of earlier ones have ended */
 	uint32_t awaited_epoch; /* by TARGET_JOB_RESYNC */
-	uint32_t lapses;        /* how often QUESTION_ORDERS_ANEW was answered */
+	uint32_t lapses;        /* how often a question with FACT_ANEW was answered */
 	uint64_t age_marks_ms, mark_again_ms, announce_ms;
 	uint32_t extent_idle_ms; /* as the daemon has said */
 	/* After a refusal so many first writes ask for no extent, and more after each further one. */
 	unsigned int pause, pause_left;
 
-	struct target_queue unmarked; /* writes that TARGET_JOB_MARKS has yet to look at */
-	struct target_queue blocked;  /* writes that wait for the end of a mark or of a copy */
-	struct target_queue unleased; /* writes whose marks are open, but which wait for orders */
+	struct target_queue unmarked;   /* writes that TARGET_JOB_MARKS has yet to look at */
+	struct target_queue blocked;    /* writes that wait for the end of a mark or of a copy */
+	struct target_queue unleased;   /* writes whose marks are open, but which wait for orders */
+	struct target_queue unreported; /* writes that have missed one of `failed_legs` */
 	struct target_queue
-		unreported; /* writes that have missed a leg, which the daemon does not know yet */
-	struct target_queue held; /* writes and flushes that wait for the next table */
+		held; /* other writes and flushes that wait for the end of that failure */
 	struct target_queue failed_reads;
 	struct target_queue unordered_reads; /* the last orders name no leg for them */
 
@@ -101,6 +107,8 @@ void target_write_ended(struct target *target, struct target_io *io, unsigned in
 /* False: the read has failed, and the target goes on with it. True: it is the host's again. */
 bool target_read_ended(struct target *target, struct target_io *io, bool success);
 
+/* The daemon has other orders. This never waits. */
+void target_wake(struct target *target);
 void target_run(struct target *target, enum target_job job);
 
 /* --- A suspend has these steps. All of them may wait --- */

@@ -46,8 +46,10 @@ void writes_unlock_and_begin(struct target *target, struct target_queue *ready);
 struct mark *writes_find_mark(const struct target *target, uint32_t region);
 /* Locked. A mark or a copy has ended. */
 void writes_unblock(struct target *target);
-/* Locked. Sets that letter for each of these legs, and has the error announced. */
+/* Locked. Sets that letter for each of these legs. */
 void writes_note_failure(struct target *target, unsigned int legs, char letter);
+/* Writes go on without these legs. Those that have missed no other leg are complete. */
+void writes_drop_legs(struct target *target, unsigned int legs);
 
 /* --- reads.c --- */
 

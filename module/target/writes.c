@@ -55,7 +55,7 @@ static bool has_all_it_needs(struct target *target, uint32_t region, enum write_
 {
 	uint64_t now_ms;
 
-	if (READ_ONCE(target->has_failed) ||
+	if (READ_ONCE(target->failed_legs) ||
 	    (region == READ_ONCE(target->copying) && !PLANTED(TARGET_WRITES_IN_COPY)))
 		return false;
 	if (need == WRITE_NEEDS_NOTHING)
@@ -70,7 +70,7 @@ static bool has_all_it_needs(struct target *target, uint32_t region, enum write_
 static bool try_to_begin(struct target *target, struct target_io *io, enum write_need need)
 {
 	io->epoch = enter_epoch(target);
-	if (io->region == TARGET_NO_REGION ? !READ_ONCE(target->has_failed)
+	if (io->region == TARGET_NO_REGION ? !READ_ONCE(target->failed_legs)
 					   : has_all_it_needs(target, io->region, need))
 		return true;
 	leave_epoch(target, io->epoch);
@@ -94,7 +94,7 @@ void writes_admit(struct target *target, struct target_io *io, enum write_need n
 		return;
 	}
 	mark = writes_find_mark(target, io->region);
-	if (target->has_failed) {
+	if (target->failed_legs) {
 		queue_add(&target->held, io);
 	} else if (io->region == target->copying) {
 		queue_add(&target->blocked, io);
@@ -113,7 +113,7 @@ void writes_unlock_and_begin(struct target *target, struct target_queue *ready)
 
 	queues_unlock(target);
 	while ((io = queue_pop(ready)))
-		host_write(target, io);
+		host_write(target, io, READ_ONCE(target->legs));
 }
 
 void writes_unblock(struct target *target)
@@ -129,7 +129,7 @@ void target_write(struct target *target, struct target_io *io)
 	struct target_queue ready = {0};
 
 	if (try_to_begin(target, io, WRITE_NEEDS_LEASE)) {
-		host_write(target, io);
+		host_write(target, io, READ_ONCE(target->legs));
 		return;
 	}
 	orders_note_use(target);
@@ -145,23 +145,55 @@ void writes_note_failure(struct target *target, unsigned int legs, char letter)
 	for (unsigned int leg = 0; leg < target->leg_count; leg++)
 		if (legs & 1U << leg && target->letters[leg] != 'D')
 			target->letters[leg] = letter;
-	target->has_new_error = true;
-	host_wake(target, TARGET_JOB_ERRORS, 0);
+}
+
+/* Returns whether the write has to wait. */
+static bool hold_failed(struct target *target, struct target_io *io, unsigned int failed_legs)
+{
+	host_lock(target);
+	failed_legs &= target->legs;
+	if (failed_legs) {
+		if (failed_legs & ~target->failed_legs)
+			host_wake(target, TARGET_JOB_ORDERS, 0);
+		if (target->is_suspending)
+			host_wake(target, TARGET_JOB_RESYNC, 0);
+		WRITE_ONCE(target->failed_legs, target->failed_legs | failed_legs);
+		writes_note_failure(target, failed_legs,
+				    io->region == TARGET_NO_REGION ? 'F' : 'D');
+		leave_epoch(target, io->epoch);
+		queue_add(&target->unreported, io);
+	}
+	host_unlock(target);
+	return failed_legs;
 }
 
 /* Even if all legs have failed, the write waits: only the cluster can tell which leg to go on with, and one may come back. */
 void target_write_ended(struct target *target, struct target_io *io, unsigned int failed_legs)
 {
-	if (!failed_legs) {
-		leave_epoch(target, io->epoch);
-		host_end(target, io, HOST_SUCCESS);
+	if (failed_legs && hold_failed(target, io, failed_legs))
 		return;
-	}
-	host_lock(target);
-	WRITE_ONCE(target->has_failed, true);
 	leave_epoch(target, io->epoch);
-	writes_note_failure(target, failed_legs, io->region == TARGET_NO_REGION ? 'F' : 'D');
-	queue_add(&target->unreported, io);
-	host_wake(target, TARGET_JOB_RESYNC, 0);
-	host_unlock(target);
+	host_end(target, io, HOST_SUCCESS);
+}
+
+void writes_drop_legs(struct target *target, unsigned int legs)
+{
+	struct target_queue written = {0}, held = {0}, ready = {0};
+	struct target_io *io;
+
+	host_lock(target);
+	WRITE_ONCE(target->legs, target->legs & ~legs);
+	WRITE_ONCE(target->failed_legs,
+		   PLANTED(TARGET_FORGETS_FAILURE) ? 0 : target->failed_legs & ~legs);
+	if (!target->failed_legs) {
+		queue_put_back(&written, &target->unreported);
+		queue_put_back(&held, &target->held);
+	}
+	while ((io = queue_pop(&held)))
+		writes_admit(target, io, WRITE_NEEDS_LEASE, &ready);
+	/* The log has failed with that leg. */
+	target->mark_again_ms = 0;
+	host_wake(target, TARGET_JOB_MARKS, 0);
+	writes_unlock_and_begin(target, &ready);
+	queue_end_all(target, &written, HOST_SUCCESS);
 }

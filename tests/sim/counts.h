@@ -44,6 +44,7 @@
 	X(CYCLES, "suspends asked for by a daemon")                            \
 	X(LEG_LOOKS, "looks at legs for a daemon")                             \
 	X(LEG_CHANGES, "tables with other legs for a daemon")                  \
+	X(DROPS_IN_PLACE, "targets that have dropped legs in place")           \
 	X(STARTS_REFUSED, "tables that clogctl did not make")                  \
 	X(RAW_TABLES, "tables made without clogctl")                           \
 	X(RELOADS_BY_HAND, "reloads by hand where clogd replaces legs")        \

@@ -412,7 +412,7 @@ static void a_joiner_that_hears_of_quorum_late_gets_there(void **state)
 /* --- daemons of different age --- */
 
 #define NEW_KIND     OP_FENCING_SETTING
-#define LACKS_OF_1_0 wire_capability(NEW_KIND)
+#define LACKS_OF_1_0 (WIRE_CAPABILITIES & ~WIRE_REQUIRED_CAPABILITIES)
 #define LACKS_OF_0_2 (LACKS_OF_1_0 | wire_capability(OP_ATTACH_MAP))
 
 static void init_with_older(struct world *world, uint32_t older)

@@ -251,6 +251,24 @@ static void fencing_setting(struct wire_op *op)
 	op->is_on = true;
 }
 
+static void offer(struct wire_op *op)
+{
+	op->kind = OP_OFFER;
+	op->attach.devices_id = 77;
+}
+
+static void drop(struct wire_op *op)
+{
+	static const uint32_t nodes[] = {3, 1};
+
+	offer(op);
+	op->kind = OP_DROP;
+	op->former_id = 5;
+	op->leaves_one_leg = true;
+	op->regions = memory_copy(nodes, sizeof(nodes));
+	op->region_count = 2;
+}
+
 static void command(struct wire_op *op)
 {
 	struct bytes_buffer body = {0};
@@ -428,6 +446,8 @@ static void (*const makers[])(struct wire_op *op) = {
 	command,
 	attach_with_map,
 	fencing_setting,
+	offer,
+	drop,
 };
 
 const size_t wire_sample_op_count = sizeof(makers) / sizeof(makers[0]);

@@ -259,9 +259,12 @@ static bool end_part(struct engine *engine, struct disk_wait *wait,
 				  : result->result;
 	struct log_area *area = logareas_find(wait->instance, part->key);
 
+	/* That leg was dropped meanwhile. */
+	if (!area && wait->kind != DISK_READ)
+		return true;
 	if (outcome < 0) {
 		wait->error = outcome;
-		if (area && wait->kind != DISK_READ)
+		if (wait->kind != DISK_READ)
 			logareas_write_failed(engine, wait->log->uuid, area);
 	} else if (wait->kind == DISK_READ && part->is_opening) {
 		submit_part(engine, wait, index, NULL);

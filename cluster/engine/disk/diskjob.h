@@ -25,6 +25,7 @@ enum disk_purpose {
 	DISK_FOR_BACKUPS, /* a read that takes the place of a round */
 	DISK_FOR_SLOTS,
 	DISK_FOR_OWN_SLOT,
+	DISK_FOR_PROBE,
 };
 /* Starts it; `job` but for its id is the caller's. */
 void diskjob_start(struct engine *engine, struct locallog *log, struct instance *instance,

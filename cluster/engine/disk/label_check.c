@@ -390,7 +390,7 @@ static bool is_due(const struct engine *engine, const struct mirror *mirror)
 	uint64_t written_ms = engine->mirrors.count * PER_WRITTEN_MIRROR_MS;
 	const struct regionlog_node *own;
 
-	if (!table || table->state != INSTANCE_ACTIVE)
+	if (!table || table->state != INSTANCE_ACTIVE || legs_are_hurried(engine, mirror->uuid))
 		return false;
 	if (written_ms < WRITTEN_MS)
 		written_ms = WRITTEN_MS;

@@ -112,7 +112,7 @@ uint32_t logareas_header_bytes(const struct instance *table)
 void logareas_write_failed(struct engine *engine, const char *uuid, struct log_area *area)
 {
 	if (!area->has_failed)
-		legs_had_error(engine, uuid);
+		legs_write_failed(engine, uuid);
 	area->has_failed = true;
 }
 

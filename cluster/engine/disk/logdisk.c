@@ -2,6 +2,7 @@
 /* Which blocks of the log device differ from the state, and since when. */
 #include <stdlib.h>
 
+#include "cluster/engine/disk/logareas.h"
 #include "cluster/engine/disk/logdisk_internal.h"
 #include "cluster/engine/node/node.h"
 #include "common/disklog.h"
@@ -443,6 +444,17 @@ void logdisk_attached(struct engine *engine, struct locallog *log, bool is_first
 		logdisk_rewrite_unknown(engine, log);
 	}
 	log->disk->told_position = log->disk->heard_position = replica_position(engine->replica);
+}
+
+void logdisk_legs_dropped(struct engine *engine, struct locallog *log)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	logareas_choose(engine, log->uuid, log->active);
+	log->active->has_failed_round = false;
+	log->disk->missed = (struct logdisk_missed){0};
+	logdisk_rewrite(engine, log, state->region_count);
+	logdisk_others_wait(engine, log, true);
 }
 
 bool logdisk_has_attach(const struct locallog *log)

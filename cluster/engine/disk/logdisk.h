@@ -55,6 +55,8 @@ void logdisk_rewrite_unknown(struct engine *engine, struct locallog *log);
 /* This node has attached: what it has to write, or (not `first`) may have, as the writer says. */
 void logdisk_attached(struct engine *engine, struct locallog *log, bool is_first,
 		      uint64_t changed_from);
+/* The active table has dropped legs in place. logdisk_has_attach() tells when the others have its next number. */
+void logdisk_legs_dropped(struct engine *engine, struct locallog *log);
 /* The device has what this node's attach changed. */
 bool logdisk_has_attach(const struct locallog *log);
 /* The next round is not to wait, even if it only has bits that became clean. */

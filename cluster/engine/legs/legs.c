@@ -31,10 +31,11 @@ void legs_follow(struct engine *engine, struct legs_watch *watch)
 	legs_queue_resync(engine, watch);
 }
 
-uint64_t legs_next_ms(const struct legs_watch *watch)
+uint64_t legs_next_ms(const struct engine *engine, const struct legs_watch *watch)
 {
-	return !watch->look.is_running && watch->look_ms < watch->decide_ms ? watch->look_ms
-									    : watch->decide_ms;
+	uint64_t look_ms = legs_after_hurry(engine, watch, watch->look_ms);
+
+	return !watch->look.is_running && look_ms < watch->decide_ms ? look_ms : watch->decide_ms;
 }
 
 uint64_t legs_deadline_ms(const struct engine *engine)

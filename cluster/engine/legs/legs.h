@@ -23,6 +23,7 @@
 #include "cluster/state/record/mirror_merge.h"
 
 struct engine;
+struct locallog;
 struct instance;
 struct regionlog;
 
@@ -179,6 +180,22 @@ bool legs_ends_resyncs(const struct engine *engine, const struct regionlog *stat
 bool legs_are_being_changed(const struct engine *engine, const char *uuid);
 /* The mirror is longer than all tables that are attached, so no resync reaches its end. */
 bool legs_are_partly_used(const struct engine *engine, const struct regionlog *state);
+
+/* The record's entry, or that of a new mirror. It has no leg if the disks are not known, or are not those of the entry. */
+struct legs_entry legs_known_entry(const struct engine *engine, const char *uuid);
+
+/* --- quick looks: legs_quick.c --- */
+
+/* As legs_had_error(), and writes wait until the leg is dropped. */
+void legs_write_failed(struct engine *engine, const char *uuid);
+/* Iterates over the logs whose active table's legs are to be read now. NULL at the end. `*cursor` starts at 0. */
+struct locallog *legs_next_quick_look(struct engine *engine, size_t *cursor);
+/* The legs in these places have answered, and the others have failed. */
+void legs_quickly_seen(struct engine *engine, const char *uuid, uint16_t working);
+/* A step was made towards dropping a leg in place. What that mirror can do without waits until the node has no such work. */
+void legs_hurry(struct engine *engine, const char *uuid);
+bool legs_are_hurried(const struct engine *engine, const char *uuid);
+bool legs_are_any_hurried(const struct engine *engine);
 
 /* --- what other directories have found out --- */
 

@@ -41,6 +41,9 @@ void legs_heard(struct engine *engine, uint32_t node, const struct wire_op *op);
 /* An OP_ATTACH that was accepted. True: the administrator has given the mirror other devices, and its record is gone. */
 bool legs_table_used(struct engine *engine, const char *uuid,
 		     const struct regionlog_attach *attach);
+/* An OP_DROP that was accepted. */
+void legs_dropped_in_place(struct engine *engine, const char *uuid,
+			   const struct regionlog_attach *attach);
 /* OP_PRESENT: another daemon has got the state, and needs the records and the views. */
 void legs_other_came(struct engine *engine);
 /* Any other: a leg that is not in use misses the regions that it marks or finds out of sync. */

@@ -7,10 +7,17 @@
 #include "cluster/state/record/mirror_apply.h"
 #include "cluster/state/record/mirror_merge.h"
 
+struct instance;
 struct legs_message;
 
 /* The epoch in a change that leaves the legs as they are, and only raises the record's epoch. */
 #define LEGS_EPOCH_COUNTS 0
+
+#define LEGS_TURNS 2
+struct legs_turn {
+	char uuid[ULOG_UUID_SIZE];
+	uint64_t until_ms;
+};
 
 struct legs {
 	struct record_table records;
@@ -19,6 +26,10 @@ struct legs {
 	bool any_returned; /* some watch may wait for the log device */
 	/* Until then, other daemons may still tell this one what a leg has missed. */
 	uint64_t news_until_ms;
+	struct legs_turn turns[LEGS_TURNS]; /* legs_turns.c */
+	/* legs_quick.c */
+	bool wants_quick_looks;
+	uint64_t hurry_until_ms;
 };
 
 /* --- legs_watch.c --- */
@@ -29,6 +40,8 @@ const struct mirror_record *legs_next_record(const struct engine *engine, size_t
 /* The legs that all nodes use. */
 uint16_t legs_in_use(const struct engine *engine, const struct legs_watch *watch);
 void legs_decide_now(struct engine *engine, struct legs_watch *watch);
+/* NULL: none is attached. */
+const struct instance *legs_active_table(const struct engine *engine, const char *uuid);
 /* The table that is attached has the record's layout. */
 bool legs_table_is_agreed(const struct engine *engine, const struct legs_watch *watch);
 /* legs_want_check() for a record that may have another layout, which makes a reload needless. */
@@ -57,7 +70,18 @@ void legs_send_later(struct engine *engine, const char *uuid, const struct legs_
 size_t legs_failing_on(const struct engine *engine, const struct legs_watch *watch, uint8_t place,
 		       uint32_t nodes[VIEW_NODES_MAX]);
 
+/* --- legs_turns.c --- */
+/* This node is about to propose a change for which no write waits. False: other mirrors are changing, so it has to ask again. */
+bool legs_take_turn(struct engine *engine, const char *uuid);
+
+/* --- legs_quick.c --- */
+/* The server waits for this node's view. `has_failed`: a write of this node has failed. */
+void legs_want_quick_look(struct engine *engine, struct legs_watch *watch, bool has_failed);
+
 /* --- legs_views.c --- */
+/* Tells all nodes which disks fail here, under the table with that number and so many legs and spares. */
+void legs_send_view(struct engine *engine, struct legs_watch *watch, const struct legs_sight *sight,
+		    uint16_t failing);
 /* Starts the helper's look, if it is due. */
 void legs_follow_looks(struct engine *engine, struct legs_watch *watch);
 /* Has this node look at its disks at that time, and report its view even if that has not changed. */
@@ -157,8 +181,6 @@ void legs_drop_suspects_at_stop(struct engine *engine, struct legs_watch *watch)
 /* --- legs_log_areas.c --- */
 /* The mirror's disks; all zero if they are not known. */
 const struct disk_set *legs_known_disks(const struct engine *engine, const char *uuid);
-/* The record's entry, or that of a new mirror. It has no leg if the disks are not known, or are not those of the entry. */
-struct legs_entry legs_known_entry(const struct engine *engine, const char *uuid);
 /* Returns a view of this node with what its log areas add: legs that fail, and the log device if no leg is left for the log. */
 uint16_t legs_judge_log_areas(const struct engine *engine, const char *uuid, uint16_t failing);
 

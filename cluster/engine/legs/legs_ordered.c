@@ -239,6 +239,7 @@ static void hear_health(struct engine *engine, struct legs_watch *watch, bool fa
 	} else if (watch->log.has_failed) {
 		legs_end_alarm(watch);
 		if (watch->log.failed_id == state->devices_id &&
+		    instance_quirks(legs_active_table(engine, watch->uuid)).hides_failures &&
 		    (legs_table_is_settled(watch) || legs_table_is_agreed(engine, watch)))
 			legs_want_reload(engine, watch);
 	}
@@ -349,6 +350,19 @@ bool legs_table_used(struct engine *engine, const char *uuid, const struct regio
 	legs_forget_views(watch, true);
 	legs_look_at(engine, watch, engine->now_ms);
 	return true;
+}
+
+void legs_dropped_in_place(struct engine *engine, const char *uuid,
+			   const struct regionlog_attach *attach)
+{
+	const struct mirror_record *record = legs_find_record(engine, uuid);
+
+	if (!record)
+		return;
+	legs_apply(engine, uuid, &(struct record_op){.kind = RECORD_USE, .attach = attach});
+	legs_decide_now(engine, legs_need_watch(engine, uuid));
+	if (!legs_entry_is_in_use(replica_find(engine->replica, uuid), &record->entry))
+		legs_tell(engine, record, false);
 }
 
 void legs_doubt_logs(struct engine *engine)

@@ -14,6 +14,7 @@
 #define ALL_VIEWS_MS    1500 /* for the other nodes to report their views */
 #define ORDERED_MS      5000 /* a change that has not come back by then was lost */
 #define FOLLOW_MS       500  /* between two checks whether a copy is done */
+#define TURN_AGAIN_MS   200  /* between two attempts to get a turn (legs_turns.c) */
 #define MEASURE_COPY_MS 1000 /* before a copy's speed is used to predict its duration */
 
 /* Until then: the kernel copies one region at a time, which hard disks do about this fast. */
@@ -288,6 +289,12 @@ static bool are_all_waiting(const struct legs_watch *watch, const struct regionl
 	       watch->views.alarm_ms != LEGS_NEVER;
 }
 
+static bool can_wait(enum legs_reason reason, const struct legs_entry *change)
+{
+	return (reason == LEGS_TAKE_BACK || reason == LEGS_SPARE || reason == LEGS_COMPLETE) &&
+	       change->layout.devices_id != change->previous_id;
+}
+
 void legs_propose(struct engine *engine, struct legs_watch *watch)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
@@ -371,6 +378,10 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 	if (reason == LEGS_STAY || watch->proposal.is_stuck) {
 		order_next_epoch(engine, watch);
 		add_spares(engine, watch, record, views.configured);
+		return;
+	}
+	if (can_wait(reason, &change) && !legs_take_turn(engine, watch->uuid)) {
+		watch->decide_ms = engine->now_ms + TURN_AGAIN_MS;
 		return;
 	}
 	change.region_count = longest_table(state);

@@ -25,8 +25,8 @@ void legs_had_error(struct engine *engine, const char *uuid)
 		legs_look_at(engine, legs_need_watch(engine, uuid), engine->now_ms);
 }
 
-static void send_view(struct engine *engine, struct legs_watch *watch,
-		      const struct legs_sight *sight, uint16_t failing)
+void legs_send_view(struct engine *engine, struct legs_watch *watch, const struct legs_sight *sight,
+		    uint16_t failing)
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
 	struct legs_message message = {.kind = LEGS_MESSAGE_VIEW,
@@ -193,7 +193,7 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 		watch->look.must_report = watch->look.must_report || legs_need_spare(record);
 		if (legs_can_agree(engine) &&
 		    (watch->look.must_report || !was_reported(engine, watch, sight, failing)))
-			send_view(engine, watch, sight, failing);
+			legs_send_view(engine, watch, sight, failing);
 		/* Also with LEGS_CANNOT_KEEP: a disk that fails on another node may stay in use only because of that. */
 		if ((failing & ~LEGS_SPARES_SHOW_DATA) || legs_need_views(record))
 			legs_look_at(engine, watch, engine->now_ms + ENGINE_LOOK_AT_LEGS_MS);
@@ -211,7 +211,8 @@ void legs_follow_looks(struct engine *engine, struct legs_watch *watch)
 	struct legs_layout layout = {0};
 	struct legs_orders orders = {0};
 
-	if (watch->look.is_running || engine->now_ms < watch->look_ms)
+	if (watch->look.is_running ||
+	    engine->now_ms < legs_after_hurry(engine, watch, watch->look_ms))
 		return;
 	if (record)
 		layout = record->entry.layout;
@@ -290,7 +291,7 @@ void legs_hear_view(struct engine *engine, struct legs_watch *watch, uint32_t no
 		/* The leg may fail on the other nodes too, even if no write has noticed that. */
 		watch->look.must_report = node != engine->settings.node;
 		if (watch->look.must_report)
-			legs_look_at(engine, watch, engine->now_ms);
+			legs_want_quick_look(engine, watch, false);
 	}
 	/*
 	 * A starting node may lack only the log device, which is no alarm. To give that up, each node must say that it can save the
@@ -312,7 +313,8 @@ void legs_report_view(struct engine *engine, struct legs_watch *watch, uint64_t 
 void legs_raise_alarm(struct engine *engine, struct legs_watch *watch)
 {
 	watch->views.alarm_ms = engine->now_ms;
-	legs_report_view(engine, watch, engine->now_ms);
+	watch->look.must_report = true;
+	legs_want_quick_look(engine, watch, false);
 }
 
 void legs_end_alarm(struct legs_watch *watch)

@@ -160,6 +160,13 @@ bool legs_may_lack_disk(int error)
 	return error == -ENXIO || error == -ENODEV || error == -EINVAL;
 }
 
+const struct instance *legs_active_table(const struct engine *engine, const char *uuid)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	return log ? log->active : NULL;
+}
+
 bool legs_table_is_agreed(const struct engine *engine, const struct legs_watch *watch)
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);

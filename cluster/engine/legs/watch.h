@@ -33,6 +33,13 @@ struct legs_look {
 	uint64_t reloaded_ms; /* when the table was last reloaded to clear errors; 0: never */
 };
 
+/* legs_quick.c */
+struct legs_quick {
+	bool is_wanted;
+	bool has_failed;     /* a write of this node, since the last result */
+	uint64_t hurried_ms; /* when legs_hurry() was last called; 0: the helper is needed */
+};
+
 /* The last view that a node has reported. */
 struct legs_heard {
 	struct legs_view view;
@@ -196,6 +203,12 @@ struct reconciler_unattended {
 	uint64_t until_ms;     /* a mirror that was resumed has reached its next daemon by then */
 };
 
+/* stack/reconciler_offers.c: the nodes that have sent OP_OFFER for that layout, and are attached ever since. */
+struct reconciler_offers {
+	uint32_t devices_id;
+	struct nodelist nodes;
+};
+
 /* stack/preference.c */
 struct legs_preference {
 	char id[DISK_ID_SIZE]; /* of the disk that this node prefers to read; "": none */
@@ -213,6 +226,7 @@ struct legs_watch {
 	uint16_t replaced;
 	uint32_t replaced_id;
 	struct legs_look look;
+	struct legs_quick quick;
 	struct legs_views views;
 	struct legs_disk disks[DISK_PLACES];
 	struct legs_suspects suspects;
@@ -226,6 +240,8 @@ struct legs_watch {
 	struct table_change change;
 	struct reconciler_live live;
 	struct reconciler_unattended unattended;
+	struct reconciler_offers offers;
+	uint32_t offered_id; /* reconciler_offers.c: by this daemon, last; 0: none */
 };
 
 /* Makes one if there is none yet. */
@@ -264,6 +280,9 @@ bool legs_begin_pass(struct engine *engine);
 /* Looks at the disks and decides, if that is due. */
 void legs_follow(struct engine *engine, struct legs_watch *watch);
 /* When legs_follow() has something to do next. */
-uint64_t legs_next_ms(const struct legs_watch *watch);
+uint64_t legs_next_ms(const struct engine *engine, const struct legs_watch *watch);
+/* When the helper may begin what is due at that time, and is no part of dropping a leg in place (legs_hurry()). */
+uint64_t legs_after_hurry(const struct engine *engine, const struct legs_watch *watch,
+			  uint64_t due_ms);
 
 #endif

@@ -47,7 +47,8 @@ uint32_t extents_lend(struct engine *engine, struct locallog *log, const struct 
 	if (first >= end || !is_settled(marks, first, end) || !fits(marks, first, end) ||
 	    streams_cross(&marks->streams, first, end, engine->now_ms))
 		return 0;
-	for (uint64_t region = first; instance->args.is_own_target && region < end; region++)
+	for (uint64_t region = first; !instance_quirks(instance).clears_in_extents && region < end;
+	     region++)
 		heldset_remove(&marks->kernel_marked, (uint32_t)region);
 	regions = regionset_new();
 	regionset_add_range(regions, first, end);

@@ -144,6 +144,8 @@ void marks_collect_held(const struct locallog *log, struct regionset *into)
 
 void marks_miss_held(struct engine *engine, struct locallog *log)
 {
+	if (!instance_quirks(log->active).hides_failures)
+		return;
 	marks_collect_held(log, log->marks->missed);
 	regionset_add_all(log->marks->missed, log->marks->inherited);
 	log->marks->missed_ms = engine->now_ms;

@@ -107,6 +107,12 @@ void receipts_ask_again(struct locallog *log)
 	log->marks->receipts.asked_ticket = 0;
 }
 
+void receipts_table_changed(struct locallog *log)
+{
+	log->marks->receipts.attach_position = 0;
+	log->marks->receipts.asked_ms = 0;
+}
+
 static bool is_unconfirmed(const struct engine *engine, const struct receipts *receipts,
 			   uint64_t position)
 {

@@ -44,6 +44,8 @@ void receipts_ask_again(struct locallog *log);
 bool receipts_await(struct engine *engine, struct locallog *log, const struct update *update);
 /* The same for the ATTACH of the active table, which is ordered. Always false without fencing, when nobody waits for readers. */
 bool receipts_await_attach(struct engine *engine, struct locallog *log);
+/* The active table has got other legs without an ATTACH. receipts_await_attach() waits for that from now on. */
+void receipts_table_changed(struct locallog *log);
 /* A node for whose receipt a write or a RESUME has waited for seconds; 0: none. */
 uint32_t receipts_missing_node(const struct engine *engine, const struct locallog *log);
 

@@ -26,7 +26,7 @@ static bool gives_way(const struct engine *engine, const struct locallog *log)
 {
 	const struct regionlog_node *own = locallog_own_node(engine, log);
 
-	if (log->active->args.is_own_target)
+	if (!instance_quirks(log->active).waits_for_resync)
 		return true;
 	/* While it has regions to resync, no other node that writes copies any: recovery_yield.c. */
 	if (log->active->writes_beside_resync)

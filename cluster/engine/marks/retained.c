@@ -127,7 +127,7 @@ static uint64_t find_resync_front(const struct engine *engine, const struct loca
 	uint64_t region = state ? regionlog_contested(state) : REGION_NONE;
 
 	if (region == REGION_NONE ||
-	    (!log->active->writes_beside_resync && !log->active->args.is_own_target &&
+	    (!log->active->writes_beside_resync && instance_quirks(log->active).waits_for_resync &&
 	     !legs_of_table(engine, log->uuid, &log->active->args).writes_may_pass))
 		return REGION_NONE;
 	for (uint64_t i = 0; i < lead && region != REGION_NONE; i++)

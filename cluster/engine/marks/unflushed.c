@@ -191,8 +191,8 @@ bool unflushed_ended(struct engine *engine, struct locallog *log, int result)
 	unflushed->outdated = false;
 	if (outdated)
 		return false;
-	/* When a leg gets a cache, the kernel's mirror is reloaded, which ends the belief that there is none. The own target is not. */
-	if (result == LEGS_WITHOUT_CACHE && log->active && log->active->args.is_own_target)
+	/* Only another table ends the belief that the legs have no cache. */
+	if (result == LEGS_WITHOUT_CACHE && !instance_quirks(log->active).reloads_for_cache)
 		result = 0;
 	if (result < 0 && !unflushed->retry_ms && unflushed->last == LAST_FLUSH_NONE)
 		node_report(engine, REPORT_WARNING,

@@ -7,6 +7,7 @@
 #include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 #include "common/memory.h"
+#include "common/planted.h"
 
 #define DESTROYED 1 /* no address of the kernel's */
 
@@ -21,6 +22,8 @@ struct livetable {
 	uint64_t since_ms; /* when this daemon learnt of either */
 	bool had_error;
 	bool is_labelled;
+	uint64_t dropped_luid; /* of a table that has dropped legs; 0: there is none */
+	struct dropped_legs dropped;
 };
 
 static struct livetable *find_any(const struct engine *engine, const char *uuid)
@@ -185,10 +188,56 @@ void livetable_set_error(struct engine *engine, const char *uuid, bool had_error
 	node_save(engine, saved_flag(SAVED_ERROR, uuid, had_error));
 }
 
+#define DROPPED_NUMBERS 3
+
+bool livetable_recall_dropped(struct engine *engine, const struct saved *saved)
+{
+	struct livetable *table;
+
+	if (saved->count != DROPPED_NUMBERS || strlen(saved->uuid) >= ULOG_UUID_SIZE)
+		return false;
+	table = need(engine, saved->uuid);
+	table->dropped_luid = saved->value;
+	table->dropped =
+		(struct dropped_legs){saved->numbers[0], saved->numbers[1], saved->numbers[2]};
+	return true;
+}
+
+void livetable_set_dropped(struct engine *engine, const char *uuid, uint64_t luid,
+			   struct dropped_legs dropped)
+{
+	const uint32_t numbers[DROPPED_NUMBERS] = {dropped.loaded_id, dropped.devices_id,
+						   dropped.legs};
+	const struct saved saved = {SAVED_DROPPED, uuid, .value = luid, .numbers = numbers,
+				    .count = DROPPED_NUMBERS};
+
+	(void)livetable_recall_dropped(engine, &saved);
+	if (!PLANTED(DROP_UNSAVED))
+		node_save(engine, saved);
+}
+
+const struct dropped_legs *livetable_dropped(const struct engine *engine, const char *uuid,
+					     uint64_t luid)
+{
+	const struct livetable *table = find_any(engine, uuid);
+
+	return table && luid && table->dropped_luid == luid ? &table->dropped : NULL;
+}
+
+void livetable_forget_dropped(struct engine *engine, const char *uuid, uint64_t luid)
+{
+	if (!livetable_dropped(engine, uuid, luid))
+		return;
+	find_any(engine, uuid)->dropped_luid = 0;
+	node_save(engine, (struct saved){.kind = SAVED_DROPPED, .uuid = uuid});
+}
+
 void livetable_forget(struct engine *engine, const char *uuid)
 {
 	if (find(engine, uuid))
 		keep(engine, uuid, 0);
+	if (find_any(engine, uuid))
+		livetable_forget_dropped(engine, uuid, find_any(engine, uuid)->dropped_luid);
 	livetable_set_error(engine, uuid, false);
 	set_labelled(engine, uuid, false);
 	MIRROR_FREE_PART(engine, uuid, live);

@@ -12,6 +12,13 @@
 struct engine;
 struct instance;
 struct locallog;
+struct saved;
+
+/* The own target has dropped legs in place. When its kernel reconnects, it still names the number with which it was loaded. */
+struct dropped_legs {
+	uint32_t loaded_id, devices_id;
+	uint32_t legs; /* that are left, as in module/target/questions.h */
+};
 
 /* This table is live: the kernel resumed it, or asks what it asks of a live table only. */
 void livetable_set(struct engine *engine, struct locallog *log, const struct instance *table);
@@ -51,6 +58,14 @@ bool livetable_is_destroyed(const struct engine *engine, const char *uuid);
  */
 void livetable_set_error(struct engine *engine, const char *uuid, bool had_error);
 bool livetable_had_error(const struct engine *engine, const char *uuid);
+/* To be set before the target hears of it. */
+void livetable_set_dropped(struct engine *engine, const char *uuid, uint64_t luid,
+			   struct dropped_legs dropped);
+/* NULL: that table has dropped none. */
+const struct dropped_legs *livetable_dropped(const struct engine *engine, const char *uuid,
+					     uint64_t luid);
+/* That table is destroyed, or another one has got its luid. */
+void livetable_forget_dropped(struct engine *engine, const char *uuid, uint64_t luid);
 /* Forgets those that were destroyed long ago; to be called now and then. */
 void livetable_tidy(struct engine *engine);
 /* The mirror's device was removed: the kernel has no table of that log any more. */
@@ -58,6 +73,8 @@ void livetable_forget(struct engine *engine, const char *uuid);
 /* What an earlier daemon of this node kept; before any input. */
 void livetable_recall(struct engine *engine, const char *uuid, uint64_t luid);
 void livetable_recall_labelled(struct engine *engine, const char *uuid);
+/* False: it is damaged. */
+bool livetable_recall_dropped(struct engine *engine, const struct saved *saved);
 void livetable_recall_error(struct engine *engine, const char *uuid);
 
 #endif

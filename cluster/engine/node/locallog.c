@@ -170,6 +170,13 @@ bool instance_knows_its_legs(const struct engine *engine, const struct locallog 
 	return instance->state != INSTANCE_INACTIVE && instance->refused == ATTACH_OK;
 }
 
+struct kernel_quirks instance_quirks(const struct instance *instance)
+{
+	static const struct kernel_quirks of_mirror = {true, true, true, true, true, true};
+
+	return instance && instance->args.is_own_target ? (struct kernel_quirks){0} : of_mirror;
+}
+
 bool instance_is_attaching(const struct instance *instance)
 {
 	return instance->state == INSTANCE_RESUMING || instance->state == INSTANCE_REATTACHING;

@@ -69,6 +69,48 @@ struct log_area {
 	bool has_failed; /* a write of this node, since its last whole round */
 };
 
+/* What the engine has to allow for in the kernel's mirror (docs/kernel.md). The module's own target does none of this. */
+struct kernel_quirks {
+	/* After a failed flush or MARK it does not report the writes that miss a leg, and holds all writes until it gets a table. */
+	bool hides_failures;
+	bool stops_asking; /* for regions to copy: while it has no I/O, and once it was told that all are in sync */
+	bool waits_for_resync;  /* it asks before a write whether another node copies the region */
+	bool forgets_copies;    /* that have waited for its own writes */
+	bool clears_in_extents; /* regions that it had marked before it borrowed their extent */
+	bool reloads_for_cache; /* it gets another table when a leg gets a cache, or it would pass no flush on */
+};
+
+/* Only the module's own target gets orders: tables/orders.c. Its legs are sets as in module/target/questions.h. */
+struct target_orders {
+	uint32_t orders;       /* the last answer */
+	uint32_t woken_orders; /* for which it was last woken; not again before `wake_ms` */
+	uint64_t wake_ms;
+	uint16_t legs; /* that the table's device-set number stands for; 0: not known yet */
+	uint8_t places[LEGS_MAX]; /* of these, by their index in the table */
+	uint32_t configured_id;   /* of the disks that have those places; 0: not known yet */
+	uint16_t shown, may_read; /* by the last question and its answer */
+	bool has_failed;          /* the last question has said so */
+};
+
+/* How far the own target has come with dropping legs: tables/in_place.c. */
+struct in_place {
+	enum in_place_step {
+		IN_PLACE_NONE,
+		IN_PLACE_PREPARING, /* the record is being saved, and reads and copies leave those legs */
+		IN_PLACE_OFFERED,
+		IN_PLACE_SECURED,    /* this node has written the labels */
+		IN_PLACE_CONFIRMING, /* OP_DROP is ordered, and the table has the next number */
+		IN_PLACE_TELLING,    /* the target is to drop the legs */
+	} step;
+	uint64_t since_ms; /* when that step began */
+	uint64_t sent_ms;  /* OP_OFFER or OP_DROP that has not come back; 0: there is none */
+	bool awaits_saves, awaits_labels;
+	/* The layout for which that was begun last, its legs, and the complete ones. No other leg is read before OP_DROP. */
+	uint32_t next_id;
+	uint16_t next_legs, next_readable;
+	bool withholds_drop; /* OP_DROP is ordered, but the target must not hear of it */
+};
+
 /* One table of this node's kernel that uses the log. Requests name it by the log's UUID and its `luid`. */
 struct instance {
 	struct instance *next;
@@ -119,11 +161,8 @@ struct instance {
 	/* It was told that no node copies these. IN_SYNC is 1 for them until their writes are marked, or left to the first leg. */
 	struct regionset *told_clear;
 
-	/* Only the module's own target gets orders: tables/orders.c. */
-	struct {
-		uint32_t orders;  /* the last answer */
-		uint64_t wake_ms; /* it is not woken for other orders before */
-	} target;
+	struct target_orders target;
+	struct in_place in_place;
 
 	/* Its kernel writes these to one leg, unmarked, until the table is reloaded: oneleg.c. */
 	struct regionset *one_leg;
@@ -172,6 +211,7 @@ struct instance {
 	struct log_area *areas; /* owned */
 	size_t area_count;
 	bool may_lack_area; /* the table may write to a leg that has no area here, so no mark can be written */
+	bool is_probed;        /* disk/logprobe.c has a read under way */
 	bool has_failed_round; /* as the log writer, the last time */
 };
 
@@ -274,6 +314,8 @@ uint64_t instance_first_asked(const struct instance *instance);
  * below 16 MiB, and without a table.
  */
 uint64_t instance_long_copy_ms(const struct instance *instance);
+/* `instance` may be NULL, which has them all. */
+struct kernel_quirks instance_quirks(const struct instance *instance);
 struct instance *instance_find(const struct locallog *log, uint64_t luid);
 /* A table was loaded for the log, and is not used yet. */
 bool locallog_has_new_table(const struct locallog *log);

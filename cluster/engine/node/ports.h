@@ -299,7 +299,19 @@ struct engine_ports {
 	void (*use_legs)(void *context, const char *uuid, uint32_t configured_id,
 			 const struct legs_layout *layout);
 	/*
-	 * For the status: what one of these two waits for, such as "clogd's helper to suspend m". Valid until the next call. The port
+	 * For the module's own target, which drops legs without a table (tables/in_place.h). NULL: no table has that target.
+	 *
+	 * wake_target has it ask for orders, and has no answer. can_save: no save has failed, and the next is likely to work.
+	 * await_saves: false if all that was saved of the mirror is on stable storage, or has failed; otherwise engine_saves_ended follows.
+	 * secure_labels writes the layout to the labels as use_legs does, and is answered by engine_labels_secured.
+	 */
+	void (*wake_target)(void *context, const char *uuid);
+	bool (*can_save)(void *context, const char *uuid);
+	bool (*await_saves)(void *context, const char *uuid);
+	void (*secure_labels)(void *context, const char *uuid, uint32_t configured_id,
+			      const struct legs_layout *layout);
+	/*
+	 * For the status: what change_legs or use_legs waits for, such as "clogd's helper to suspend m". Valid until the next call. The port
 	 * and its result may be NULL.
 	 */
 	const char *(*describe_change)(void *context, const char *uuid);

@@ -99,10 +99,9 @@ void recovery_hint_may_fall(struct locallog *log)
 	log->recovery->cycle_wanted = true;
 }
 
-/* The module's own target is never told "all", and has no hint. */
 void recovery_constructed(struct instance *instance, bool reconnects)
 {
-	instance->was_in_sync = reconnects && !instance->args.is_own_target;
+	instance->was_in_sync = reconnects && instance_quirks(instance).stops_asking;
 	instance->hint = instance->was_in_sync ? instance->args.region_count : 0;
 }
 

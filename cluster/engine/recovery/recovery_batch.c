@@ -95,14 +95,14 @@ bool recovery_is_copied(const struct locallog *log, uint32_t region)
 /*
  * The kernel starts to copy a region that it is writing when the last of these writes ends. If a cache flush has failed by
  * then, it forgets the copy (dm_rh_dec() in dm-region-hash.c), and its next suspend never ends. Only the thread that asks for
- * work starts writes, so none can begin before the answer. The module's own target waits for its writes itself.
+ * work starts writes, so none can begin before the answer.
  */
 static bool may_begin(const struct engine *engine, const struct locallog *log, uint32_t region)
 {
 	return !recovery_is_copied(log, region) &&
 	       !regionset_contains(log->recovery->failed, region) &&
 	       (!marks_may_be_held(engine, log, region) ||
-		(log->active && log->active->args.is_own_target) || PLANTED(COPY_BESIDE_WRITE));
+		!instance_quirks(log->active).forgets_copies || PLANTED(COPY_BESIDE_WRITE));
 }
 
 static uint64_t next_from(const struct engine *engine, const struct regionlog_node *own,

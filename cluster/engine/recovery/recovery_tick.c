@@ -5,12 +5,12 @@
 
 #define WORK_AGAIN_MS 250
 
-/* Its kernel was told that there is nothing to copy, and now there is. The module's own target asks again by itself. */
+/* Its kernel was told that there is nothing to copy, and now there is. */
 static bool misses_work(const struct engine *engine, const struct locallog *log)
 {
 	const struct instance *instance = log->active;
 
-	return instance->wants_work && !instance->args.is_own_target &&
+	return instance->wants_work && instance_quirks(instance).stops_asking &&
 	       instance->hint < instance->args.region_count &&
 	       recovery_may_copy(engine, log, instance) && !recovery_must_yield(engine, log) &&
 	       (recovery_count_left(engine, log) > 0 ||

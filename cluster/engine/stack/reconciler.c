@@ -100,13 +100,23 @@ static void release_former_devices(struct engine *engine, struct legs_watch *wat
 	node_send(engine, NULL, &op);
 }
 
-static enum change_wait find_wait(const struct engine *engine, const struct legs_watch *watch)
+static bool are_former_legs_used(const struct engine *engine, const struct legs_watch *watch,
+				 uint32_t ready_id)
 {
 	const struct regionlog *state = replica_find(engine->replica, watch->uuid);
+	const struct nodelist offers = reconciler_offers(engine, watch->uuid, ready_id);
+
+	if (watch->change.state != CHANGE_SUSPENDED)
+		return !regionlog_may_drop_legs(state, offers.nodes, offers.count);
+	return state && regionlog_has_other_devices(state, engine->settings.node, ready_id) &&
+	       !PLANTED(EARLY_LEGS);
+}
+
+static enum change_wait find_wait(const struct engine *engine, const struct legs_watch *watch,
+				  uint32_t ready_id)
+{
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
-	uint32_t node = engine->settings.node;
-	uint32_t ready_id = watch->change.ready_id;
-	const struct legs_heard *own = legs_find_heard(watch, node);
+	const struct legs_heard *own = legs_find_heard(watch, engine->settings.node);
 	enum legs_readers_kind readers = legs_find_readers(engine, watch->uuid).kind;
 
 	if (node_is_frozen(engine))
@@ -120,7 +130,7 @@ static enum change_wait find_wait(const struct engine *engine, const struct legs
 		return CHANGE_WAIT_UNATTENDED;
 	if (readers == READERS_UNFENCED)
 		return CHANGE_WAIT_FENCING;
-	if (state && regionlog_has_other_devices(state, node, ready_id) && !PLANTED(EARLY_LEGS))
+	if (are_former_legs_used(engine, watch, ready_id))
 		return CHANGE_WAIT_FORMER_LEGS;
 	if (record && !own && legs_can_agree(engine))
 		return CHANGE_WAIT_LOOK;
@@ -146,12 +156,12 @@ static void send_probe(struct engine *engine, struct legs_watch *watch)
 	node_send(engine, NULL, &op);
 }
 
-static bool must_wait(struct engine *engine, struct legs_watch *watch)
+static bool must_wait(struct engine *engine, struct legs_watch *watch, uint32_t ready_id)
 {
 	enum change_wait before = watch->change.waits_for;
 	char text[256];
 
-	watch->change.waits_for = find_wait(engine, watch);
+	watch->change.waits_for = find_wait(engine, watch, ready_id);
 	if (watch->change.waits_for == CHANGE_WAIT_CATCH_UP)
 		send_probe(engine, watch);
 	if (watch->change.waits_for != before &&
@@ -160,7 +170,34 @@ static bool must_wait(struct engine *engine, struct legs_watch *watch)
 	return watch->change.waits_for != CHANGE_WAIT_NONE;
 }
 
+bool reconciler_is_barrier_open(struct engine *engine, const char *uuid, uint32_t devices_id)
+{
+	return !must_wait(engine, legs_need_watch(engine, uuid), devices_id);
+}
+
 /* --- act --- */
+
+bool reconciler_is_idle(const struct engine *engine, const char *uuid)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch &&
+	       (watch->change.state == CHANGE_SETTLED || watch->change.state == CHANGE_OUTDATED) &&
+	       !is_reload_due(watch) && !reconciler_has_wanted(engine, uuid);
+}
+
+/* LEGS_NEVER: no table is to be loaded. */
+static uint64_t find_load_ms(const struct engine *engine, const struct legs_watch *watch)
+{
+	const struct locallog *log = locallog_find(engine, watch->uuid);
+
+	if (!is_due_to_load(&watch->change) || reconciler_is_making_wanted(engine, watch->uuid) ||
+	    (log && log->active && log->active->in_place.step))
+		return LEGS_NEVER;
+	return legs_table_is_outdated(engine, watch->uuid) || is_reload_due(watch)
+		       ? watch->change.load_ms
+		       : legs_after_hurry(engine, watch, watch->change.load_ms);
+}
 
 static void take_step(struct engine *engine, struct legs_watch *watch)
 {
@@ -173,11 +210,11 @@ static void take_step(struct engine *engine, struct legs_watch *watch)
 
 	if (reconciler_is_making_wanted(engine, watch->uuid))
 		return;
-	if (change->state == CHANGE_SUSPENDED && !must_wait(engine, watch)) {
+	if (change->state == CHANGE_SUSPENDED && !must_wait(engine, watch, change->ready_id)) {
 		change->reloaded_serial = watch->target.serial;
 		reconciler_event(change, CHANGE_RESUME);
 		engine->ports.use_legs(engine->ports.context, watch->uuid, configured_id, layout);
-	} else if (is_due_to_load(change) && engine->now_ms >= change->load_ms) {
+	} else if (engine->now_ms >= find_load_ms(engine, watch)) {
 		change->tried_id = agreed_id(engine, watch);
 		change->is_reload = !layout;
 		reconciler_event(change, CHANGE_LOAD);
@@ -227,9 +264,8 @@ static void reconcile(struct engine *engine, struct legs_watch *watch)
 
 static void plan_next_pass(struct engine *engine, const struct legs_watch *watch)
 {
-	legs_wake_at(engine, legs_next_ms(watch));
-	if (is_due_to_load(&watch->change) && !reconciler_is_making_wanted(engine, watch->uuid))
-		legs_wake_at(engine, watch->change.load_ms);
+	legs_wake_at(engine, legs_next_ms(engine, watch));
+	legs_wake_at(engine, find_load_ms(engine, watch));
 	if (!legs_helper_is_running(watch))
 		legs_wake_at(engine, watch->live.ask_ms);
 	if (watch->change.state == CHANGE_SUSPENDED || reconciler_must_announce_live(engine, watch))

@@ -21,6 +21,9 @@
 #include "cluster/engine/node/ports.h"
 
 struct engine;
+struct instance;
+struct locallog;
+struct wire_op;
 
 /* Does what is due, here and in legs/; to be called after each input. */
 void reconciler_follow(struct engine *engine);
@@ -82,6 +85,24 @@ void reconciler_part_forgotten(struct engine *engine, const char *uuid);
 /* A table was suspended. True: it was live but detached until now. */
 bool reconciler_suspended(struct engine *engine, const char *uuid, uint64_t luid);
 void reconciler_table_destroyed(struct engine *engine, const char *uuid, uint64_t luid);
+
+/* --- for tables/in_place.h, during whose steps no table is loaded --- */
+/* No change of the device is under way or wanted, except that it is to get the record's layout. */
+bool reconciler_is_idle(const struct engine *engine, const char *uuid);
+/* Step 2 is over for the record's layout, which has that number. */
+bool reconciler_is_barrier_open(struct engine *engine, const char *uuid, uint32_t devices_id);
+/* Sends OP_OFFER. */
+void reconciler_offer(struct engine *engine, struct locallog *log, uint32_t devices_id);
+/* The nodes whose OP_OFFER for that layout counts. */
+struct nodelist reconciler_offers(const struct engine *engine, const char *uuid,
+				  uint32_t devices_id);
+/* This node has offered the record's layout with another table, and an OP_DROP may be under way that relies on that. */
+bool reconciler_breaks_offer(const struct engine *engine, const char *uuid,
+			     const struct instance *table);
+/* For each ordered operation. */
+void reconciler_hear_offers(struct engine *engine, uint32_t origin, const struct wire_op *op);
+/* Daemons have come or gone. */
+void reconciler_forget_offers(struct engine *engine);
 
 /* --- the cluster --- */
 /* The mirror has no record any more: a change that waits is not made. */

@@ -32,12 +32,14 @@ static size_t list_unattended(const struct engine *engine, const struct mirror_r
 	return count;
 }
 
-static size_t list_with_former_legs(const struct regionlog *state, uint32_t nodes[VIEW_NODES_MAX])
+static size_t list_with_former_legs(const struct regionlog *state, struct nodelist offers,
+				    uint32_t nodes[VIEW_NODES_MAX])
 {
 	size_t count = 0;
 
 	for (size_t i = 0; i < state->node_count && count < VIEW_NODES_MAX; i++)
-		if (regionlog_has_its_devices(&state->nodes[i]))
+		if (regionlog_has_its_devices(&state->nodes[i]) &&
+		    !nodelist_has(&offers, state->nodes[i].node))
 			nodes[count++] = state->nodes[i].node;
 	return count;
 }
@@ -78,7 +80,9 @@ size_t reconciler_changing_nodes(const struct engine *engine, const char *uuid,
 	/* The first node that uses the new legs does so only after all others have released the former ones. */
 	begun = state->devices_id == record->entry.layout.devices_id;
 	if (!begun)
-		count = list_with_former_legs(state, nodes);
+		count = list_with_former_legs(
+			state, reconciler_offers(engine, uuid, record->entry.layout.devices_id),
+			nodes);
 	return count ? count : list_not_resumed(engine, state, begun, nodes);
 }
 

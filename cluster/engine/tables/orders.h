@@ -7,9 +7,11 @@
 #define CLOGD_CLUSTER_ORDERS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct engine;
 struct instance;
+struct legs_entry;
 struct locallog;
 struct ulog_request;
 
@@ -18,11 +20,14 @@ bool orders_are_asked(const struct ulog_request *request);
 /* Answers an IS_CLEAN that is a question of the target. False: it is none. */
 bool orders_answer(struct engine *engine, struct locallog *log, struct instance *instance,
 		   const struct ulog_request *request);
-/* The target asks by itself after a resume. */
-void orders_resumed(const struct engine *engine, struct instance *instance);
+/* The table's legs that are the first `count` of the entry's layout. 0: it lacks one, or has them in another order. */
+uint16_t orders_legs_of(const struct instance *instance, const struct legs_entry *entry,
+			uint8_t count);
+/* It has no orders after a suspend, and unknown ones after a reconnect. */
+void orders_resumed(struct instance *instance);
 /* The active table is a target that would go on with former orders for as long as it has no I/O. */
 bool orders_are_untold(const struct engine *engine, const struct locallog *log);
-/* Has such a target read, which makes it ask. */
+/* Has such a target ask. */
 void orders_follow(struct engine *engine, struct locallog *log);
 
 #endif

@@ -128,6 +128,7 @@ static void attach_or_refuse(struct engine *engine, struct locallog *log, struct
 	if (!instance->reconnect && legs_are_new(engine, log->uuid, &instance->args))
 		instance->args.sync = LOG_SYNC_FORCE;
 	if (!legs_admit(engine, log->uuid, &instance->args) || disks == IDENTITY_OUTDATED ||
+	    reconciler_breaks_offer(engine, log->uuid, instance) ||
 	    outdated_stays_refused(engine, log, instance)) {
 		log->active = instance;
 		refusal_of_outdated(engine, log);
@@ -264,7 +265,7 @@ static void become_active(struct engine *engine, struct locallog *log, struct in
 	instance->constructed_again = false;
 	instance->is_new = false;
 	silentfailure_resumed(engine, log, instance);
-	orders_resumed(engine, instance);
+	orders_resumed(instance);
 	instance->unheard_until_ms = logfailure_unheard_until(engine, instance);
 	instance->was_resumed = true;
 	instance->suspending = false;
@@ -362,15 +363,19 @@ void resume_attached(struct engine *engine, struct locallog *log, const struct w
 		suspend_after_attach(engine, log, instance);
 }
 
+bool resume_is_confirmed(struct engine *engine, struct locallog *log)
+{
+	const struct regionlog *state = locallog_state(engine, log);
+
+	return log->active && log->active->state == INSTANCE_ACTIVE && state &&
+	       !may_be_unknown_to_others(engine, log) && (state->failed || logdisk_has_attach(log));
+}
+
 void resume_answer(struct engine *engine, struct locallog *log)
 {
-	const struct instance *instance = log->active;
-	const struct regionlog *state = locallog_state(engine, log);
 	struct pending *pending;
 
-	if (!instance || instance->state != INSTANCE_ACTIVE || !state ||
-	    !pending_has(log, WAIT_RESUME) || may_be_unknown_to_others(engine, log) ||
-	    !(state->failed || logdisk_has_attach(log)))
+	if (!pending_has(log, WAIT_RESUME) || !resume_is_confirmed(engine, log))
 		return;
 	/* Also that of a table which has passed the attachment on, because the other one has shown itself to be live. */
 	while ((pending = pending_take(log, WAIT_RESUME, 0))) {

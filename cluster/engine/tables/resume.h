@@ -3,6 +3,8 @@
 #ifndef CLOGD_CLUSTER_RESUME_H
 #define CLOGD_CLUSTER_RESUME_H
 
+#include <stdbool.h>
+
 struct engine;
 struct instance;
 struct locallog;
@@ -20,6 +22,8 @@ void resume_refuse_second(struct engine *engine, struct locallog *log, struct in
 /* An OP_ATTACH of this node was ordered. */
 void resume_attached(struct engine *engine, struct locallog *log, const struct wire_op *op,
 		     const struct replica_outcome *outcome);
+/* The other nodes and the log device know of the active table and its legs. Asks for receipts if that is due. */
+bool resume_is_confirmed(struct engine *engine, struct locallog *log);
 /* Answers the RESUME when the log device has what its attach changed. */
 void resume_answer(struct engine *engine, struct locallog *log);
 

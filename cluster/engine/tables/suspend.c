@@ -183,12 +183,6 @@ uint64_t suspend_deadline(const struct engine *engine, const struct locallog *lo
 	return since_ms + (engine->now_ms < since_ms + LATE_CLEARS_MS ? LATE_CLEARS_MS : FLUSH_MS);
 }
 
-/* The module's own target reports each write that has missed a leg, and leaves the end of its marks to the suspend. */
-static bool clears_its_marks(const struct instance *instance)
-{
-	return !instance->args.is_own_target;
-}
-
 /*
  * The legs are flushed before this is answered, as the kernel's own log does: who removes a mirror, or moves a leg of it,
  * takes the legs away behind the answer.
@@ -202,7 +196,8 @@ static bool has_come_to_rest(struct engine *engine, struct locallog *log,
 	if (tables->ending_ms == 0)
 		tables->ending_ms = engine->now_ms;
 	flushed = marks_flush_at_end(engine, log, tables->ending_ms);
-	if (clears_its_marks(instance) && marks_any_uncleared(log, instance->one_leg) &&
+	if (instance_quirks(instance).hides_failures &&
+	    marks_any_uncleared(log, instance->one_leg) &&
 	    engine->now_ms < tables->ending_ms + LATE_CLEARS_MS)
 		return false;
 	return flushed || engine->now_ms >= tables->ending_ms + FLUSH_MS;
@@ -211,7 +206,7 @@ static bool has_come_to_rest(struct engine *engine, struct locallog *log,
 /* Its kernel goes on writing them to one leg when it resumes this table. */
 static void miss_uncleared(struct engine *engine, struct locallog *log, struct instance *instance)
 {
-	if (PLANTED(FORGET_UNCLEARED) || !clears_its_marks(instance) ||
+	if (PLANTED(FORGET_UNCLEARED) || !instance_quirks(instance).hides_failures ||
 	    !marks_miss_uncleared(log, instance->one_leg))
 		return;
 	silentfailure_noticed(engine, log, instance);

@@ -228,6 +228,9 @@ static void construct(struct engine *engine, const struct ulog_request *request,
 	instance->is_new =
 		!request->reconnect || livetable_was_another(engine, log->uuid, request->luid);
 	recovery_constructed(instance, request->reconnect);
+	if (livetable_dropped(engine, log->uuid, request->luid))
+		instance->target.legs =
+			(uint16_t)livetable_dropped(engine, log->uuid, request->luid)->legs;
 	if (!opens_log_device(engine, request, args)) {
 		become_inactive(engine, log, instance);
 		answer_ctr(engine, instance, request);
@@ -266,6 +269,18 @@ static void drop_former(struct engine *engine, struct locallog *log, struct inst
 	instance_remove(engine, log, former);
 }
 
+static void follow_dropped_legs(struct engine *engine, const struct ulog_request *request,
+				struct logargs *args)
+{
+	const struct dropped_legs *dropped =
+		livetable_dropped(engine, request->uuid, request->luid);
+
+	if (dropped && request->reconnect && dropped->loaded_id == args->devices_id)
+		args->devices_id = dropped->devices_id;
+	else
+		livetable_forget_dropped(engine, request->uuid, request->luid);
+}
+
 void tables_construct(struct engine *engine, const struct ulog_request *request)
 {
 	struct locallog *log = locallog_find(engine, request->uuid);
@@ -297,6 +312,7 @@ void tables_construct(struct engine *engine, const struct ulog_request *request)
 		pending_add(engine, log, request, WAIT_STATE, 0);
 	} else {
 		drop_luid_elsewhere(engine, request);
+		follow_dropped_legs(engine, request, &args);
 		if (fits_cluster(engine, request, &args))
 			construct(engine, request, &args);
 	}
@@ -502,6 +518,7 @@ void tables_destroy(struct engine *engine, const struct ulog_request *request)
 	log = locallog_find(engine, request->uuid);
 	reconciler_table_destroyed(engine, request->uuid, request->luid);
 	livetable_asks_no_more(engine, request->uuid, request->luid);
+	livetable_forget_dropped(engine, request->uuid, request->luid);
 	if (!livetable_is_another(engine, request->uuid, request->luid))
 		live_table_is_gone(engine, log, request->uuid);
 	if (log)

@@ -172,6 +172,10 @@ enum attach_result regionlog_attach(struct regionlog *log, uint32_t node,
  */
 void regionlog_take_over_devices(struct regionlog *log, uint32_t node, uint32_t devices_id,
 				 enum log_type type);
+/* All nodes that have the log's devices are among these, have a daemon, and stay attached. */
+bool regionlog_may_drop_legs(const struct regionlog *log, const uint32_t *nodes, uint32_t count);
+/* Those nodes go on with a part of the legs. The effects are those of a first attach with these legs, but the marks stay. */
+void regionlog_drop_legs(struct regionlog *log, uint32_t devices_id, bool leaves_one_leg);
 /* Would that node write to legs that others do not have? Then it must neither attach nor rejoin. */
 bool regionlog_has_other_devices(const struct regionlog *log, uint32_t node, uint32_t devices_id);
 /*

@@ -137,6 +137,35 @@ void regionlog_take_over_devices(struct regionlog *log, uint32_t node, uint32_t 
 	log->type = type;
 }
 
+static bool is_listed(uint32_t node, const uint32_t *nodes, uint32_t count)
+{
+	while (count > 0 && nodes[count - 1] != node)
+		count--;
+	return count > 0;
+}
+
+bool regionlog_may_drop_legs(const struct regionlog *log, const uint32_t *nodes, uint32_t count)
+{
+	for (size_t i = 0; i < log->node_count; i++) {
+		const struct regionlog_node *entry = &log->nodes[i];
+
+		if (regionlog_has_its_devices(entry) && !PLANTED(DROP_UNOFFERED) &&
+		    !(regionlog_is_served(entry) && !entry->released &&
+		      is_listed(entry->node, nodes, count)))
+			return false;
+	}
+	return regionlog_any_attached(log);
+}
+
+void regionlog_drop_legs(struct regionlog *log, uint32_t devices_id, bool leaves_one_leg)
+{
+	log->devices_id = devices_id;
+	log->failed = false;
+	log->changeovers++;
+	if (leaves_one_leg)
+		regionset_clear(log->unsynced);
+}
+
 /* What was known is known of the old ones, also when this node had them, and its end was never ordered. */
 static enum attach_result take_devices(struct regionlog *log, uint32_t node,
 				       const struct regionlog_attach *attach,

@@ -93,7 +93,8 @@ bool replica_ignores(enum wire_op_kind kind)
 	return kind == OP_WRITTEN || kind == OP_LEGS || kind == OP_COMPARED || kind == OP_LIMIT ||
 	       kind == OP_DISKS || kind == OP_PROPOSAL || kind == OP_RECORD || kind == OP_HANGS ||
 	       kind == OP_GENERATIONS || kind == OP_WAS_FENCED || kind == OP_RECEIPT ||
-	       kind == OP_CONFIRMED || kind == OP_OLD_WRITES || kind == OP_COMMAND;
+	       kind == OP_CONFIRMED || kind == OP_OLD_WRITES || kind == OP_COMMAND ||
+	       kind == OP_OFFER;
 }
 
 static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wire_op *op)
@@ -150,6 +151,21 @@ static void apply_to_log(struct regionlog *log, uint32_t origin, const struct wi
 		assert(replica_ignores(op->kind));
 		break;
 	}
+}
+
+/* The sender may have been paused or cut off since it has counted the offers. */
+static void apply_drop(struct replica *replica, uint32_t origin, const struct wire_op *op,
+		       struct replica_outcome *outcome)
+{
+	struct regionlog *log = outcome->log = replica_find(replica, op->uuid);
+
+	outcome->refused = !log || replica->unproven || !replica_is_present(replica, origin) ||
+			   log->devices_id != op->former_id ||
+			   !regionlog_may_drop_legs(log, op->regions, op->region_count);
+	if (outcome->refused)
+		return;
+	outcome->bits_changed = op->leaves_one_leg && !regionset_is_empty(log->unsynced);
+	regionlog_drop_legs(log, op->attach.devices_id, op->leaves_one_leg);
 }
 
 static void apply_founded(struct replica *replica, const struct wire_op *op)
@@ -245,6 +261,10 @@ static void apply(struct replica *replica, uint32_t origin, const struct wire_op
 	if (op->kind == OP_HOLD) {
 		outcome->log = need_log(replica, origin, op->uuid);
 		regionlog_hold(outcome->log, origin, op->attach.devices_id, op->attach.type);
+		return;
+	}
+	if (op->kind == OP_DROP) {
+		apply_drop(replica, origin, op, outcome);
 		return;
 	}
 	if (op->kind == OP_STATE) {

@@ -101,8 +101,11 @@ enum wire_op_kind {
 	OP_ATTACH_MAP = 40,
 	/* Of a node: whether it has `fencing = on` (engine/peers/fencing_setting.h). Changes no state. */
 	OP_FENCING_SETTING = 41,
+	/* Of a log again (engine/tables/in_place.h). The sender's table reads only the legs of the next layout. Changes no state. */
+	OP_OFFER = 42,
+	OP_DROP = 43, /* the nodes that have offered that layout use it now, and stay attached */
 };
-#define OP_KIND_MAX OP_FENCING_SETTING
+#define OP_KIND_MAX OP_DROP
 
 /* What an UPDATE without regions says of a node's slot. */
 enum slot_news {
@@ -144,9 +147,10 @@ struct wire_op {
 	enum wire_op_kind kind;
 	char uuid[ULOG_UUID_SIZE]; /* "" for those of nodes, and LIMIT of all logs */
 	uint64_t ticket; /* the sender's, given back to it at delivery; 0 when nobody waits */
-	struct regionlog_attach attach; /* DEVICES, HOLD: only devices_id and type */
+	struct regionlog_attach
+		attach; /* DEVICES, HOLD: only devices_id and type. OFFER, DROP: devices_id */
 	uint32_t *
-		regions; /* UPDATE: marked; WORK: recovered; WANT, UNSYNC, SLOT_READ; EXPECT, FOUNDED: nodes */
+		regions; /* UPDATE: marked; WORK: recovered; WANT, UNSYNC, SLOT_READ; EXPECT, FOUNDED, DROP: nodes */
 	uint32_t region_count;
 	uint32_t *others; /* UPDATE: cleared; WORK: failed */
 	uint32_t other_count;
@@ -155,6 +159,8 @@ struct wire_op {
 	bool failed;         /* HEALTH */
 	bool pending;        /* OLD_WRITES */
 	bool is_on;          /* FENCING_SETTING */
+	bool leaves_one_leg; /* DROP */
+	uint32_t former_id;  /* DROP: the device-set number until now */
 	uint32_t node;       /* those of nodes; SLOT_READ, and with `slot_news` */
 	uint64_t ring;       /* WAS_FENCED, CONFIRMED: as in struct fencing */
 	bool doubtful;       /* FOUNDED: others may have gone on */

@@ -292,6 +292,15 @@ static void put_body(struct bytes_buffer *buffer, const struct wire_op *op)
 		bytes_put_u32(buffer, op->attach.devices_id);
 		bytes_put_u8(buffer, (uint8_t)op->attach.type);
 		break;
+	case OP_OFFER:
+		bytes_put_u32(buffer, op->attach.devices_id);
+		break;
+	case OP_DROP:
+		bytes_put_u32(buffer, op->attach.devices_id);
+		bytes_put_u32(buffer, op->former_id);
+		bytes_put_u8(buffer, op->leaves_one_leg);
+		put_numbers(buffer, op->regions, op->region_count);
+		break;
 	case OP_COMPARED:
 		comparison_encode(&op->comparison, buffer);
 		break;
@@ -420,6 +429,16 @@ static void get_body(struct bytes_reader *reader, struct wire_op *op)
 	case OP_HOLD:
 		op->attach.devices_id = bytes_get_u32(reader);
 		op->attach.type = bytes_get_u8(reader) ? LOG_TYPE_DISK : LOG_TYPE_CORE;
+		break;
+	case OP_OFFER:
+		op->attach.devices_id = bytes_get_u32(reader);
+		break;
+	case OP_DROP:
+		op->attach.devices_id = bytes_get_u32(reader);
+		op->former_id = bytes_get_u32(reader);
+		op->leaves_one_leg = bytes_get_u8(reader) != 0;
+		get_numbers(reader, &op->regions, &op->region_count);
+		reader->failed |= !op->attach.devices_id || !op->former_id;
 		break;
 	case OP_COMPARED:
 		comparison_decode(reader, &op->comparison);

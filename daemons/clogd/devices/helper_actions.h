@@ -35,6 +35,7 @@ enum helper_action {
 	HELPER_IDENTIFY, /* only tells the disks, as the live table names them */
 	HELPER_CHANGE,   /* loads a table with these legs, and suspends the mirror */
 	HELPER_USE,      /* resumes the mirror */
+	HELPER_SECURE,   /* writes these legs to its labels, as HELPER_USE does first */
 	HELPER_ADVANCE,  /* advances the generation of its labels */
 
 	/* Takes `uuid`, `serial`, `proposal` and `record`. Prepares for the proposal, and answers with a helper_vote. */

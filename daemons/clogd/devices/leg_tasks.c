@@ -48,6 +48,14 @@ static bool is_node_busy(void)
 void leg_tasks_init(struct leg_tasks *tasks)
 {
 	batch_init(&tasks->batch, HELPERS_PER_PROCESSOR * count_processors(), is_node_busy);
+	batch_init(&tasks->label_batch, count_processors(), is_node_busy);
+}
+
+/* To write labels takes less time than to start another process for it, and must not wait for the looks. */
+static struct batch *batch_of(const struct task *task)
+{
+	return task->request.action == HELPER_SECURE ? &task->tasks->label_batch
+						     : &task->tasks->batch;
 }
 
 static void run(struct work *work)
@@ -78,7 +86,7 @@ static void done(struct work *work)
 	const char *uuid = task->request.uuid;
 
 	if (action != HELPER_IDENTIFY)
-		batch_end(&tasks->batch, &task->job);
+		batch_end(batch_of(task), &task->job);
 	if (action == HELPER_LOOK && (leg_saves_error(tasks->saves, uuid) || !legs_file_works()))
 		task->answer.sight.failing |= LEGS_CANNOT_KEEP;
 	if (task->answer.disks.list.shape.devices_id)
@@ -87,6 +95,9 @@ static void done(struct work *work)
 		tasks->identified(tasks->context, uuid, task->result, &task->answer.disks.list);
 	else if (action == HELPER_LOOK)
 		tasks->seen(tasks->context, uuid, task->result, &task->answer.sight);
+	else if (action == HELPER_SECURE)
+		tasks->secured(tasks->context, uuid, task->request.legs.layout.devices_id,
+			       task->result);
 	else if (action == HELPER_ADVANCE)
 		tasks->advanced(tasks->context, uuid, task->result);
 	else
@@ -111,15 +122,15 @@ static enum batch_rank rank_of(const struct task *task)
 		&own_records_find(task->tasks->records, task->request.uuid)->entry;
 	enum helper_action action = task->request.action;
 
-	if (action == HELPER_USE || action == HELPER_CHANGE)
-		return action == HELPER_USE ? BATCH_FIRST : BATCH_SECOND;
+	if (action == HELPER_USE || action == HELPER_SECURE || action == HELPER_CHANGE)
+		return action == HELPER_CHANGE ? BATCH_SECOND : BATCH_FIRST;
 	return action == HELPER_LOOK && entry->layout.count >= legs_wanted(entry) ? BATCH_THIRD
 										  : BATCH_ROUTINE;
 }
 
 static void add_to_batch(struct task *task)
 {
-	batch_add(&task->tasks->batch, &task->job, rank_of(task));
+	batch_add(batch_of(task), &task->job, rank_of(task));
 }
 
 static void add_after_saves(void *context)
@@ -155,14 +166,22 @@ void leg_tasks_start(struct leg_tasks *tasks, enum helper_action action, const c
 		add_to_batch(task);
 }
 
-uint64_t leg_tasks_follow(struct leg_tasks *tasks)
+static uint64_t follow_batch(struct batch *batch)
 {
 	struct batch_job *job;
 
 	/* Most inputs are requests of the kernel, for which even a look at the clock costs too much. */
-	while (batch_has_queued(&tasks->batch) && (job = batch_next(&tasks->batch, clock_now_ms())))
+	while (batch_has_queued(batch) && (job = batch_next(batch, clock_now_ms())))
 		submit((struct task *)(void *)((char *)job - offsetof(struct task, job)));
-	return batch_deadline_ms(&tasks->batch);
+	return batch_deadline_ms(batch);
+}
+
+uint64_t leg_tasks_follow(struct leg_tasks *tasks)
+{
+	uint64_t labels_ms = follow_batch(&tasks->label_batch);
+	uint64_t others_ms = follow_batch(&tasks->batch);
+
+	return labels_ms < others_ms ? labels_ms : others_ms;
 }
 
 const char *leg_tasks_describe_change(struct leg_tasks *tasks, const char *uuid)

@@ -30,6 +30,8 @@ struct leg_tasks {
 	void (*seen)(void *context, const char *uuid, int result, const struct legs_sight *sight);
 	void (*changed)(void *context, const char *uuid, int result,
 			const struct helper_legs *answer);
+	/* As engine_labels_secured() takes it. */
+	void (*secured)(void *context, const char *uuid, uint32_t devices_id, int result);
 	/* The end of HELPER_ADVANCE. The record in /run says how far it has come. */
 	void (*advanced)(void *context, const char *uuid, int result);
 	/* As engine_region_repaired() takes it. */
@@ -37,7 +39,7 @@ struct leg_tasks {
 	/* Before an answer that tells of disks: which devices they are. */
 	void (*located)(void *context, const char *uuid, const struct disk_devices *disks);
 
-	struct batch batch;
+	struct batch batch, label_batch;
 	char description[ENGINE_CAUSE_SIZE];
 };
 

@@ -36,6 +36,7 @@ static const struct {
 	[HELPER_IDENTIFY] = {"legs-identify", legs_actions_run},
 	[HELPER_CHANGE] = {"legs-change", legs_actions_run},
 	[HELPER_USE] = {"legs-use", legs_actions_run},
+	[HELPER_SECURE] = {"legs-secure", legs_actions_run},
 	[HELPER_ADVANCE] = {"legs-advance", legs_actions_run},
 	[HELPER_VOTE] = {"prepare", prepare_vote},
 	[HELPER_AUTO_REPAIR] = {"auto-repair", legs_actions_plan_repair},

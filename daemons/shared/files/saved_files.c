@@ -20,6 +20,7 @@ const struct saved_file saved_files[SAVED_KINDS] = {
 	[SAVED_ONE_LEG] = {SAVED_IN_RUN_BY_UUID, .name = "one-leg", .has_value = true},
 	[SAVED_LIVE] = {SAVED_IN_RUN_BY_UUID, .name = "live", .has_value = true},
 	[SAVED_LABELLED_TABLE] = {SAVED_IN_RUN_BY_UUID, .name = "read-bypass"},
+	[SAVED_DROPPED] = {SAVED_IN_RUN_BY_UUID, .name = "dropped", .has_value = true},
 	[SAVED_ERROR] = {SAVED_IN_RUN_BY_UUID, .name = "errors"},
 	[SAVED_SUSPENDED] = {SAVED_IN_RUN_BY_UUID, .name = "held"},
 	[SAVED_RECONNECTING] = {SAVED_IN_RUN_BY_UUID, .name = "reconnecting"},

@@ -108,18 +108,19 @@ static void leg_written(struct bio *bio)
 }
 
 /* The caller may change its buffer at any time, and legs may refuse its alignment. So all legs write one copy of it. */
-void host_write(struct target *target, struct target_io *io)
+void host_write(struct target *target, struct target_io *io, unsigned int legs)
 {
 	struct mirror_io *own = own_io(io);
-	const unsigned int leg_count = target->leg_count;
+	const unsigned int first = __ffs(legs);
 	const bool has_data = bio_has_data(own->bio);
 
 	own->page_count = 0;
 	own->failed_legs = 0;
-	atomic_set(&own->pending_legs, leg_count);
+	atomic_set(&own->pending_legs, hweight32(legs));
 	if (has_data)
 		need_pages(own);
-	for (unsigned int leg = 0; leg < leg_count; leg++) {
+	for (; legs; legs &= legs - 1) {
+		const unsigned int leg = __ffs(legs);
 		struct bio *bio = leg_bios(own) + leg;
 
 		bio_init(bio, own->mirror->legs[leg].device->bdev, has_data ? own->pages : NULL,
@@ -130,7 +131,7 @@ void host_write(struct target *target, struct target_io *io)
 		bio->bi_ioprio = own->bio->bi_ioprio;
 		bio->bi_private = own;
 		bio->bi_end_io = leg_written;
-		if (has_data && leg == 0)
+		if (has_data && leg == first)
 			bio_copy_data(bio, own->bio);
 		submit_bio_noacct(bio);
 	}

@@ -33,6 +33,12 @@ struct write_counts {
 	unsigned long begun[2], ended[2];
 };
 
+/* What the table's words and status say. */
+struct mirror_shown {
+	unsigned long legs;
+	uint32_t devices_id;
+};
+
 /* One table. */
 struct mirror {
 	struct dm_target *ti;
@@ -50,7 +56,9 @@ struct mirror {
 	struct dm_dirty_log *log;
 	struct unanswered clears;
 	struct dm_kcopyd_client *copier;
-	char *words; /* of the table */
+	char *log_words; /* as in the table, with their count, but without the device-set number */
+	struct mirror_shown shown; /* needs the lock */
+	struct list_head link;     /* in the list of all */
 
 	mempool_t pages ____cacheline_aligned;
 	struct mutex pages_lock; /* for those who wait for the reserve */

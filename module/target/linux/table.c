@@ -2,9 +2,10 @@
 /*
  * The device-mapper target "clogd". Only clogd makes its tables. They have the words of the kernel's mirror, with another first one:
  *
- *     0 SECTORS clogd target COUNT UUID LOG-WORD... LEGS {DEVICE OFFSET}... 1 handle_errors
+ *     0 SECTORS clogd target COUNT UUID LOG-WORD... devices:NUMBER LEGS {DEVICE OFFSET}... 1 handle_errors
  *
- * Its status is that of the kernel's mirror too, so that the same programs can read both.
+ * Its status is that of the kernel's mirror too, so that the same programs can read both. After the target has dropped legs, its
+ * words and status are those of a table that was loaded without them.
  */
 #include <linux/blkdev.h>
 #include <linux/module.h>
@@ -19,6 +20,27 @@
 #define LOG_WORDS_MAX 32
 /* The log has one more region than the device (common/logargs.h). */
 #define RESERVE_WORD "reserve"
+#define NUMBER_WORD  "devices:%u"
+
+/* --- all tables, for the daemon. The kernel's log lets it answer, but not speak first --- */
+
+static LIST_HEAD(mirrors);
+static DEFINE_MUTEX(mirrors_lock);
+
+static int wake_mirror(const char *uuid, const struct kernel_param *parameter)
+{
+	struct mirror *mirror;
+
+	mutex_lock(&mirrors_lock);
+	list_for_each_entry(mirror, &mirrors, link) if (sysfs_streq(uuid, mirror->clears.uuid))
+		target_wake(&mirror->target);
+	mutex_unlock(&mirrors_lock);
+	return 0;
+}
+
+static const struct kernel_param_ops wake_ops = {.set = wake_mirror};
+module_param_cb(wake, &wake_ops, NULL, 0200);
+MODULE_PARM_DESC(wake, "clogd writes the UUID of a mirror here when it has other orders for that");
 
 /* --- the constructor. Each step leaves what it has made to free_mirror() --- */
 
@@ -36,22 +58,27 @@ static void free_mirror(struct mirror *mirror)
 	free_percpu(mirror->counts);
 	kvfree(mirror->target.regions.marks);
 	kvfree(mirror->target.extents.marks);
-	kfree(mirror->words);
+	kfree(mirror->log_words);
 	kfree(mirror);
 }
 
-static int save_words(struct mirror *mirror, unsigned int count, char **words)
+static int save_log_words(struct mirror *mirror, unsigned int count, char **words)
 {
-	size_t size = 1;
+	size_t size = sizeof(__stringify(LOG_WORDS_MAX));
+	size_t used;
 
 	for (unsigned int i = 0; i < count; i++)
 		size += strlen(words[i]) + 1;
-	mirror->words = kzalloc(size, GFP_KERNEL);
-	if (!mirror->words)
+	mirror->ti->error = "Not enough memory";
+	mirror->log_words = kmalloc(size, GFP_KERNEL);
+	if (!mirror->log_words)
 		return -ENOMEM;
-	for (size_t i = 0, used = 0; i < count; i++)
-		used += scnprintf(mirror->words + used, size - used, i ? " %s" : "%s", words[i]);
-	return 0;
+	used = scnprintf(mirror->log_words, size, "%u", count);
+	for (unsigned int i = 0; i < count; i++)
+		if (sscanf(words[i], NUMBER_WORD, &mirror->shown.devices_id) != 1)
+			used += scnprintf(mirror->log_words + used, size - used, " %s", words[i]);
+	mirror->ti->error = "The words of the log have no device-set number";
+	return mirror->shown.devices_id ? 0 : -EINVAL;
 }
 
 static bool takes_word(struct dm_arg_set *words, const char *expected)
@@ -134,11 +161,14 @@ static int read_words(struct mirror *mirror, struct dm_arg_set *words)
 	ti->error = "The words must end with \"1 handle_errors\"";
 	if (!takes_word(words, "1") || !takes_word(words, "handle_errors") || words->argc)
 		return -EINVAL;
-	error = create_log(mirror, count, log_words);
+	error = save_log_words(mirror, count, log_words);
 	if (!error)
-		target_init(&mirror->target, leg_count, count_regions(mirror),
-			    1U << mirror->region_shift);
-	return error;
+		error = create_log(mirror, count, log_words);
+	if (error)
+		return error;
+	target_init(&mirror->target, leg_count, count_regions(mirror), 1U << mirror->region_shift);
+	mirror->shown.legs = mirror->target.legs;
+	return 0;
 }
 
 static int allocate(struct mirror *mirror)
@@ -173,9 +203,7 @@ static int mirror_ctr(struct dm_target *ti, unsigned int argc, char **argv)
 	mutex_init(&mirror->pages_lock);
 	init_waitqueue_head(&mirror->signal);
 	mirror_init_jobs(mirror);
-	error = save_words(mirror, argc, argv);
-	if (!error)
-		error = read_words(mirror, &words);
+	error = read_words(mirror, &words);
 	if (!error)
 		error = allocate(mirror);
 	if (error) {
@@ -189,6 +217,9 @@ static int mirror_ctr(struct dm_target *ti, unsigned int argc, char **argv)
 	ti->num_flush_bios = 1;
 	/* A device above takes flushes only if this one does when that is loaded, and a leg with a cache may come later. */
 	ti->flush_supported = true;
+	mutex_lock(&mirrors_lock);
+	list_add(&mirror->link, &mirrors);
+	mutex_unlock(&mirrors_lock);
 	return 0;
 }
 
@@ -196,6 +227,9 @@ static void mirror_dtr(struct dm_target *ti)
 {
 	struct mirror *mirror = ti->private;
 
+	mutex_lock(&mirrors_lock);
+	list_del(&mirror->link);
+	mutex_unlock(&mirrors_lock);
 	host_end_jobs(&mirror->target);
 	free_mirror(mirror);
 }
@@ -228,29 +262,51 @@ static void mirror_resume(struct dm_target *ti)
 
 /* --- what it tells of itself --- */
 
-static void mirror_status(struct dm_target *ti, status_type_t type, unsigned int flags,
-			  char *result, unsigned int maxlen)
+static void emit_words(struct mirror *mirror, char *result, unsigned int maxlen)
 {
-	struct mirror *mirror = ti->private;
-	struct target *target = &mirror->target;
-	char letters[sizeof(target->letters)];
-	unsigned int sz = 0;
-	uint32_t in_sync;
+	struct mirror_shown shown;
+	unsigned int leg, sz = 0;
 
-	if (type != STATUSTYPE_INFO) {
-		DMEMIT("%s", type == STATUSTYPE_TABLE ? mirror->words : "");
-		return;
-	}
-	in_sync = host_ask(target, QUESTION_SYNC_COUNT);
+	host_lock(&mirror->target);
+	shown = mirror->shown;
+	host_unlock(&mirror->target);
+	DMEMIT("target %s " NUMBER_WORD " %lu ", mirror->log_words, shown.devices_id,
+	       hweight_long(shown.legs));
+	for_each_set_bit(leg, &shown.legs, TARGET_LEGS_MAX)
+		DMEMIT("%s %llu ", mirror->legs[leg].device->name, mirror->legs[leg].offset);
+	DMEMIT("1 handle_errors");
+}
+
+static void emit_status(struct mirror *mirror, char *result, unsigned int maxlen)
+{
+	struct target *target = &mirror->target;
+	uint32_t in_sync = host_ask(target, QUESTION_SYNC_COUNT);
+	char letters[sizeof(target->letters)] = "";
+	unsigned int leg, count = 0, sz = 0;
+	unsigned long legs;
+
 	host_lock(target);
-	memcpy(letters, target->letters, sizeof(letters));
+	legs = mirror->shown.legs;
+	for_each_set_bit(leg, &legs, TARGET_LEGS_MAX)
+		letters[count++] = target->letters[leg];
 	host_unlock(target);
-	DMEMIT("%u ", target->leg_count);
-	for (unsigned int leg = 0; leg < target->leg_count; leg++)
+	DMEMIT("%u ", count);
+	for_each_set_bit(leg, &legs, TARGET_LEGS_MAX)
 		DMEMIT("%s ", mirror->legs[leg].device->name);
 	DMEMIT("%u/%llu 1 %s ", in_sync, count_regions(mirror), letters);
 	if (sz < maxlen)
-		mirror->log->type->status(mirror->log, type, result + sz, maxlen - sz);
+		mirror->log->type->status(mirror->log, STATUSTYPE_INFO, result + sz, maxlen - sz);
+}
+
+static void mirror_status(struct dm_target *ti, status_type_t type, unsigned int flags,
+			  char *result, unsigned int maxlen)
+{
+	if (type == STATUSTYPE_TABLE)
+		emit_words(ti->private, result, maxlen);
+	else if (type == STATUSTYPE_INFO)
+		emit_status(ti->private, result, maxlen);
+	else
+		*result = '\0';
 }
 
 static int mirror_iterate_devices(struct dm_target *ti, iterate_devices_callout_fn visit,

@@ -49,8 +49,9 @@ static bool waits_for_daemon(const struct node *node, const struct mirror_set *s
 
 static bool own_target_reads_given_up(const struct mirror_set *set)
 {
-	for (uint32_t i = 0; i < ORDERS_READABLE(own_target_state(set->own)->orders); i++)
-		if (legs_have_left_behind(&set->mirror->legs, set->leg_order[i]))
+	for (uint32_t i = 0; i < SET_LEGS_MAX; i++)
+		if (ORDERS_READABLE(own_target_state(set->own)->orders) & 1U << i &&
+		    legs_have_left_behind(&set->mirror->legs, set->loaded[i].device.leg))
 			return true;
 	return false;
 }

@@ -47,11 +47,11 @@ static void fail_mirror(struct mirror_set *set, uint32_t index, bool is_read)
 		}
 }
 
-static uint32_t index_of_leg(const struct mirror_set *set, uint32_t leg)
+uint32_t mirror_set_loaded_index(const struct mirror_set *set, uint32_t disk)
 {
 	uint32_t index = 0;
 
-	while (set->leg_order[index] != leg)
+	while (set->loaded[index].device.leg != disk)
 		index++;
 	return index;
 }
@@ -82,9 +82,9 @@ static void write_leg(struct mirror_set *set, uint32_t index, uint32_t block, ui
 {
 	struct node *node = set->kernel->node;
 
-	check_written_disk(set->mirror, node->id, mirror_set_right_disk(set, index),
-			   set->leg_order[index]);
-	legs_write(&set->mirror->legs, node, mirror_set_leg(set, index), block, value, done,
+	check_written_disk(set->mirror, node->id, set->loaded[index].right_disk,
+			   set->loaded[index].device.leg);
+	legs_write(&set->mirror->legs, node, set->loaded[index].device, block, value, done,
 		   context);
 }
 
@@ -98,7 +98,7 @@ static void write_done(void *context, uint32_t leg, int error, uint32_t value)
 	if (!bio->is_flush)
 		count_write(set, bio->region, -1);
 	if (error)
-		bio->error_legs |= 1U << index_of_leg(set, leg);
+		bio->error_legs |= 1U << mirror_set_loaded_index(set, leg);
 	if (--bio->outstanding)
 		return;
 	if (set->own) {
@@ -119,14 +119,17 @@ static void write_done(void *context, uint32_t leg, int error, uint32_t value)
 		mirror_set_wake(set);
 }
 
-void mirror_set_write_all(struct mirror_set *set, struct bio *bio)
+void mirror_set_write_all(struct mirror_set *set, struct bio *bio, uint32_t legs)
 {
 	if (!bio->is_flush)
 		check_write_begins(set->log);
-	bio->outstanding = set->leg_count;
-	for (uint32_t i = 0; i < set->leg_count; i++) {
+	bio->outstanding = (uint32_t)__builtin_popcount(legs);
+	bio->error_legs = 0;
+	for (; legs; legs &= legs - 1) {
+		uint32_t i = (uint32_t)__builtin_ctz(legs);
+
 		if (bio->is_flush) {
-			legs_flush(&set->mirror->legs, set->kernel->node, mirror_set_leg(set, i),
+			legs_flush(&set->mirror->legs, set->kernel->node, set->loaded[i].device,
 				   write_done, bio);
 			continue;
 		}
@@ -167,7 +170,7 @@ static void read_done(void *context, uint32_t leg, int error, uint32_t value)
 		mapped_device_end_io(bio);
 		return;
 	}
-	fail_mirror(set, index_of_leg(set, leg), true);
+	fail_mirror(set, mirror_set_loaded_index(set, leg), true);
 	if (mirror_set_any_valid(set)) {
 		bool should_wake = list_is_empty(&set->reads);
 
@@ -212,7 +215,8 @@ struct copy {
 	uint32_t region;
 	void (*done)(void *context, uint32_t failed_legs);
 	void *context;
-	uint32_t source; /* index */
+	uint32_t source;  /* index */
+	uint32_t targets; /* bits */
 	uint32_t pieces_left;
 	bool read_failed;
 	bool raced;      /* another node wrote to the region meanwhile */
@@ -266,11 +270,12 @@ static void piece_written(void *context, uint32_t leg, int error, uint32_t value
 	(void)value;
 	count_write(copy->set, copy->region, -1);
 	if (error) {
-		copy->failed |= 1U << index_of_leg(copy->set, leg);
+		copy->failed |= 1U << mirror_set_loaded_index(copy->set, leg);
 	} else {
 		if (copy->set->kernel->node->may_diverge)
 			exposure_copy_is_overtaken(copy->set, copy->region);
-		exposure_copied(copy->set, copy->set->leg_order[copy->source], leg, piece->block);
+		exposure_copied(copy->set, copy->set->loaded[copy->source].device.leg, leg,
+				piece->block);
 		check_copied(copy->set, leg, piece->block);
 	}
 	if (--piece->writes_left == 0)
@@ -286,9 +291,9 @@ static void write_piece(void *context, uint64_t value)
 	if (set->kernel->fibers->killed)
 		return;
 	copy->raced = copy->raced || others_write(set, copy->region);
-	piece->writes_left = set->leg_count - 1;
-	for (uint32_t i = 0; i < set->leg_count; i++) {
-		if (i == copy->source)
+	piece->writes_left = (uint32_t)__builtin_popcount(copy->targets);
+	for (uint32_t i = 0; i < SET_LEGS_MAX; i++) {
+		if (!(copy->targets & 1U << i))
 			continue;
 		count_write(set, copy->region, 1);
 		write_leg(set, i, piece->block, (uint32_t)value, piece_written, piece);
@@ -323,7 +328,7 @@ static void piece_read(void *context, uint32_t leg, int error, uint32_t value)
 		write_piece(piece, value);
 }
 
-void mirror_set_copy(struct mirror_set *set, uint32_t region,
+void mirror_set_copy(struct mirror_set *set, uint32_t region, uint32_t source, uint32_t legs,
 		     void (*done)(void *context, uint32_t failed_legs), void *context)
 {
 	struct arena *arena = &set->kernel->world->arena;
@@ -333,14 +338,15 @@ void mirror_set_copy(struct mirror_set *set, uint32_t region,
 			      .region = region,
 			      .done = done,
 			      .context = context,
-			      .source = set->default_mirror,
+			      .source = source,
+			      .targets = legs & ~(1U << source),
 			      .pieces_left = BLOCKS_PER_REGION};
 	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++) {
 		struct copy_piece *piece = arena_new(arena, sizeof(*piece));
 
 		piece->copy = copy;
 		piece->block = region * BLOCKS_PER_REGION + i;
-		legs_read(&set->mirror->legs, set->kernel->node, mirror_set_leg(set, copy->source),
+		legs_read(&set->mirror->legs, set->kernel->node, set->loaded[source].device,
 			  piece->block, piece_read, piece);
 	}
 }
@@ -368,6 +374,6 @@ void mirror_set_recover(struct mirror_set *set, struct region *region)
 {
 	const struct recovery_job job = {set, region, set->default_mirror};
 
-	mirror_set_copy(set, region->key, end_recovery,
-			arena_copy(&set->kernel->world->arena, &job, sizeof(job)));
+	mirror_set_copy(set, region->key, set->default_mirror, (1U << set->leg_count) - 1,
+			end_recovery, arena_copy(&set->kernel->world->arena, &job, sizeof(job)));
 }

@@ -228,7 +228,8 @@ static void do_writes(struct mirror_set *set, struct list *writes)
 		wake_itself(set, has_failures);
 	}
 	for (struct list *at = list_pop(&sync); at; at = list_pop(&sync))
-		mirror_set_write_all(set, list_entry(at, struct bio, list));
+		mirror_set_write_all(set, list_entry(at, struct bio, list),
+				     (1U << set->leg_count) - 1);
 	for (struct list *at = list_pop(&recover); at; at = list_pop(&recover)) {
 		region_hash_delay(&set->hash, list_entry(at, struct bio, list));
 		COUNT(set->kernel->world, DELAYED);
@@ -391,6 +392,8 @@ static bool open_legs(struct mirror_set *set)
 		set->leg_order[i] = !number           ? mirror_set_right_disk(set, i)
 				    : disk >= SAN_LOG ? LEG_STRANGER
 						      : disk;
+		set->loaded[i] =
+			(struct loaded_leg){mirror_set_leg(set, i), mirror_set_right_disk(set, i)};
 	}
 	return true;
 }
@@ -446,6 +449,23 @@ struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 	fiber_spawn(kernel->fibers, run_worker, set);
 	mirror_set_wake(set);
 	return set;
+}
+
+void mirror_set_show(struct mirror_set *set, uint32_t legs, const struct legs_layout *layout)
+{
+	order_as_agreed(set, layout);
+	set->reads_pass_by = true;
+	set->devices_id = layout->devices_id;
+	set->first_leg = 0;
+	for (uint32_t i = 0; i < set->leg_count; i++, legs &= legs - 1) {
+		const struct loaded_leg *leg = &set->loaded[legs ? __builtin_ctz(legs) : 0];
+
+		if (!legs || leg->right_disk != mirror_set_right_disk(set, i))
+			check_fail(set->kernel->world,
+				   "node %u has dropped other legs than the layout",
+				   set->kernel->node->id);
+		set->leg_order[i] = leg->device.leg;
+	}
 }
 
 void mirror_set_destroy(struct mirror_set *set)
@@ -510,7 +530,8 @@ void mirror_set_postsuspend(struct mirror_set *set)
 char mirror_set_letter(const struct mirror_set *set, uint32_t index)
 {
 	if (set->own)
-		return own_target_state(set->own)->letters[index];
+		return own_target_state(set->own)
+			->letters[mirror_set_loaded_index(set, set->leg_order[index])];
 	if (set->write_errors & (1U << index))
 		return set->dead_legs & (1U << index) ? 'D' : 'S';
 	return set->error_count[index] ? 'R' : 'A';

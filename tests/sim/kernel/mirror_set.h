@@ -36,7 +36,12 @@ struct mirror_set {
 	bool has_wrong_log;
 	uint32_t places[SET_LEGS_MAX];    /* of the table's n-th mirror; or LEG_NOTHING */
 	uint32_t leg_order[SET_LEGS_MAX]; /* the disks that it has there */
-	uint32_t default_mirror;          /* index into leg_order */
+	/* The same as it was loaded, for I/O. The own target may have dropped legs since, which those above no longer have. */
+	struct loaded_leg {
+		struct leg_device device;
+		uint32_t right_disk;
+	} loaded[SET_LEGS_MAX];
+	uint32_t default_mirror; /* index into leg_order */
 	uint32_t error_count[SET_LEGS_MAX];
 	uint32_t write_errors; /* bits by index: a write, a flush or a copy failed */
 	uint32_t dead_legs;    /* of these: not only a copy */
@@ -68,6 +73,8 @@ struct mirror_set {
 /* The constructor: CTR, GET_REGION_SIZE, and the first run of the worker. */
 struct mirror_set *mirror_set_new(struct kernel *kernel, struct mirror *mirror,
 				  const struct table *table, int *error);
+/* The own target shows only these legs of `loaded` from now on, which are that layout. */
+void mirror_set_show(struct mirror_set *set, uint32_t legs, const struct legs_layout *layout);
 void mirror_set_destroy(struct mirror_set *set);
 /* The table's n-th mirror. */
 struct leg_device mirror_set_leg(const struct mirror_set *set, uint32_t index);
@@ -98,11 +105,13 @@ void mirror_set_wait_for_readers(struct mirror_set *set);
 void mirror_set_dispatch_bios(struct mirror_set *set, struct list *bios);
 
 /* mirror_io.c */
-/* From the default mirror to the others. `failed_legs`: bits by index. */
-void mirror_set_copy(struct mirror_set *set, uint32_t region,
+/* The index in `loaded` of the leg that is that disk. */
+uint32_t mirror_set_loaded_index(const struct mirror_set *set, uint32_t disk);
+/* From `source` to the others of `legs`. All legs are indices in `loaded`, or bits by these. */
+void mirror_set_copy(struct mirror_set *set, uint32_t region, uint32_t source, uint32_t legs,
 		     void (*done)(void *context, uint32_t failed_legs), void *context);
 void mirror_set_recover(struct mirror_set *set, struct region *region);
-void mirror_set_write_all(struct mirror_set *set, struct bio *bio);
+void mirror_set_write_all(struct mirror_set *set, struct bio *bio, uint32_t legs);
 void mirror_set_write_default(struct mirror_set *set, struct bio *bio);
 void mirror_set_read(struct mirror_set *set, struct bio *bio, uint32_t index);
 /* Past the mirror, to the first leg. */

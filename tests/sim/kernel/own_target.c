@@ -11,6 +11,7 @@
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/in_place_helper.h"
 #include "tests/sim/users/legs_helper.h"
 #include "tests/sim/world.h"
 
@@ -172,7 +173,12 @@ void host_announce_error(struct target *target)
 	legs_helper_tell_error(set->kernel, set->mirror->index);
 }
 
-void host_write(struct target *target, struct target_io *io)
+void host_show_legs(struct target *target, unsigned int legs, uint32_t devices_id)
+{
+	in_place_helper_show(unlocked_set(target), legs, devices_id);
+}
+
+void host_write(struct target *target, struct target_io *io, unsigned int legs)
 {
 	struct mirror_set *set = unlocked_set(target);
 	struct bio *bio = bio_of(io);
@@ -184,7 +190,7 @@ void host_write(struct target *target, struct target_io *io)
 		set->kernel->world->clock.now_us > own_of(target)->answered_us + US_PER_MS;
 	if (!bio->is_flush && set->log->is_unasked)
 		COUNT(set->kernel->world, KEPT_MARKS);
-	mirror_set_write_all(set, bio);
+	mirror_set_write_all(set, bio, legs);
 }
 
 static void read_done(void *context, uint32_t leg, int error, uint32_t value)
@@ -204,7 +210,7 @@ void host_read(struct target *target, struct target_io *io)
 {
 	struct mirror_set *set = unlocked_set(target);
 
-	legs_read(&set->mirror->legs, set->kernel->node, mirror_set_leg(set, io->leg),
+	legs_read(&set->mirror->legs, set->kernel->node, set->loaded[io->leg].device,
 		  bio_of(io)->block, read_done, bio_of(io));
 }
 
@@ -223,12 +229,13 @@ static void copy_ended(void *context, uint32_t failed_legs)
 	waitlist_wake(&wait->waiting);
 }
 
-unsigned int host_copy(struct target *target, uint32_t region)
+unsigned int host_copy(struct target *target, uint32_t region, unsigned int source,
+		       unsigned int legs)
 {
 	struct mirror_set *set = unlocked_set(target);
 	struct copy_wait *wait = arena_new(&set->kernel->world->arena, sizeof(*wait));
 
-	mirror_set_copy(set, region, copy_ended, wait);
+	mirror_set_copy(set, region, source, legs, copy_ended, wait);
 	while (!wait->is_over)
 		waitlist_wait(&wait->waiting, FIBER_FOREVER);
 	return wait->failed_legs;
@@ -375,6 +382,11 @@ int own_target_resume(struct own_target *own)
 
 	target_resume(&own->target);
 	return result;
+}
+
+void own_target_wake(struct own_target *own)
+{
+	target_wake(&own->target);
 }
 
 void own_target_count(struct own_target *own)

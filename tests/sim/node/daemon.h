@@ -38,6 +38,8 @@ enum input_kind {
 	INPUT_LEGS_SEEN,
 	INPUT_DISKS_IDENTIFIED,
 	INPUT_LEGS_CHANGED,
+	INPUT_SAVES_ENDED,
+	INPUT_LABELS_SECURED,
 	INPUT_PREPARED,
 	INPUT_LEG_FAILED,
 	INPUT_FENCED,
@@ -114,7 +116,8 @@ struct daemon {
 	bool cycling[MIRRORS_MAX];
 	bool owes_renewal[MIRRORS_MAX];
 	const struct legs_layout
-		*wanted_legs[MIRRORS_MAX];    /* by its other helper; NULL: as they are */
+		*wanted_legs[MIRRORS_MAX]; /* by its other helper; NULL: as they are */
+	const struct legs_layout *secured_legs[MIRRORS_MAX];
 	uint32_t changes_before[MIRRORS_MAX]; /* legs->changes when that helper was started */
 	struct legs_layout looked_legs[MIRRORS_MAX]; /* of its last look; no legs: none was given */
 	/* The numbers of the administrator's table that were given with these; 0: none was. */
@@ -178,6 +181,9 @@ void daemon_push_disks_identified(struct daemon *daemon, const char *uuid, int r
 				  const struct disk_list *list);
 void daemon_push_legs_changed(struct daemon *daemon, const char *uuid, int result,
 			      uint32_t ready_id);
+void daemon_push_saves_ended(struct daemon *daemon, const char *uuid);
+void daemon_push_labels_secured(struct daemon *daemon, const char *uuid, uint32_t devices_id,
+				int result);
 void daemon_push_prepared(struct daemon *daemon, const char *uuid, uint64_t serial,
 			  const struct vote *vote);
 void daemon_push_leg_failed(struct daemon *daemon, const char *uuid);

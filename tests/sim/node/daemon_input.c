@@ -7,6 +7,7 @@
 #include "tests/sim/node/daemon.h"
 #include "tests/sim/node/message_text.h"
 #include "tests/sim/node/node.h"
+#include "tests/sim/users/in_place_helper.h"
 #include "tests/sim/users/verifier.h"
 #include "tests/sim/world.h"
 
@@ -166,6 +167,21 @@ void daemon_push_legs_changed(struct daemon *daemon, const char *uuid, int resul
 			     .uuid = uuid,
 			     .result = result,
 			     .ready_id = ready_id});
+}
+
+void daemon_push_saves_ended(struct daemon *daemon, const char *uuid)
+{
+	push(daemon, SOURCE_ADMIN, &(struct input){.kind = INPUT_SAVES_ENDED, .uuid = uuid});
+}
+
+void daemon_push_labels_secured(struct daemon *daemon, const char *uuid, uint32_t devices_id,
+				int result)
+{
+	push(daemon, SOURCE_ADMIN,
+	     &(struct input){.kind = INPUT_LABELS_SECURED,
+			     .uuid = uuid,
+			     .result = result,
+			     .ready_id = devices_id});
 }
 
 void daemon_push_prepared(struct daemon *daemon, const char *uuid, uint64_t serial,
@@ -337,6 +353,7 @@ static void handle_message(struct daemon *daemon, const struct input *input)
 	daemon->last_history = input->history;
 	engine_message(daemon->engine, daemon_now_ms(daemon), input->node, input->bytes,
 		       input->size);
+	in_place_helper_follow(daemon);
 	check_position(daemon);
 }
 
@@ -397,6 +414,14 @@ void daemon_handle(struct daemon *daemon, const struct input *input)
 	case INPUT_LEGS_CHANGED:
 		engine_legs_changed(daemon->engine, now_ms, input->uuid, input->result,
 				    input->ready_id);
+		store_share_generations(daemon, input->uuid);
+		break;
+	case INPUT_SAVES_ENDED:
+		engine_saves_ended(daemon->engine, now_ms, input->uuid);
+		break;
+	case INPUT_LABELS_SECURED:
+		engine_labels_secured(daemon->engine, now_ms, input->uuid, input->ready_id,
+				      input->result);
 		store_share_generations(daemon, input->uuid);
 		break;
 	case INPUT_PREPARED:

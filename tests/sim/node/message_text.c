@@ -51,6 +51,8 @@ static const char *const op_names[OP_KIND_MAX + 1] = {
 	[OP_COMMAND] = "COMMAND",
 	[OP_ATTACH_MAP] = "ATTACH_MAP",
 	[OP_FENCING_SETTING] = "FENCING_SETTING",
+	[OP_OFFER] = "OFFER",
+	[OP_DROP] = "DROP",
 };
 
 static void add_regions(char *text, const char *sign, const uint32_t *regions, uint32_t count)

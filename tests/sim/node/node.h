@@ -37,8 +37,9 @@ struct node {
 	struct store store;       /* also on its disk */
 	bool has_fencing_off;     /* in its own configuration, whatever the other nodes have */
 	bool is_store_full;
-	bool has_unsaved; /* its last daemon could not save everything */
-	uint64_t look_us; /* that its helper needs for a look at the disks, beyond the usual */
+	bool target_is_deaf; /* its daemon cannot wake the own target */
+	bool has_unsaved;    /* its last daemon could not save everything */
+	uint64_t look_us;    /* that its helper needs for a look at the disks, beyond the usual */
 	struct store_file heard_legs
 		[MIRRORS_MAX]; /* what it would have there, had no save failed and nothing been lost */
 	bool must_reboot;      /* no daemon starts until then */

@@ -120,7 +120,7 @@ static void tell_target_misses_a_leg(struct world *world)
 	story_device(world, 3)->helper_delay_us = 15 * US_PER_S;
 	story_legs(world)->broken[3][1] = true;
 	write = story_start_write(world, 3, REGION(5));
-	STORY_AWAIT(world, target_of(world, 3)->has_failed);
+	STORY_AWAIT(world, target_of(world, 3)->failed_legs);
 	story_legs(world)->broken[3][1] = false;
 	STORY_AWAIT(world, story_device(world, 3)->suspended);
 	STORY_AWAIT(world, !story_device(world, 3)->suspended);
@@ -140,7 +140,7 @@ static void tell_target_misses_a_leg_in_a_copy(struct world *world)
 	story_device(world, node)->helper_delay_us = 20 * US_PER_S;
 	story_legs(world)->broken[node][1] = true;
 	story_start_write(world, node, REGION(40));
-	STORY_AWAIT(world, target_of(world, node)->has_failed);
+	STORY_AWAIT(world, target_of(world, node)->failed_legs);
 	story_legs(world)->broken[node][1] = false;
 	story_run_ms(world, 12000);
 	run_converge(world);
@@ -181,7 +181,7 @@ static void tell_first_leg_fails_around_resync(struct world *world)
 	story_write(world, 2, REGION(20));
 	world->settings.copy_stall_us = 5 * US_PER_S;
 	story_set_leg_offline(world, 2, 1, false);
-	STORY_AWAIT(world, story_is_running(world, 1) && target_of(world, 1)->leg_count == 2 &&
+	STORY_AWAIT(world, story_is_running(world, 1) && target_of(world, 1)->legs == 3 &&
 				   target_of(world, 1)->orders);
 	legs->unreadable[0][REGION(20)] = true;
 	read = story_start_read(world, 1, REGION(20));
@@ -207,6 +207,8 @@ static void tell_former_target_is_resumed(struct world *world)
 	story_start_fenced(world);
 	device = story_device(world, 1);
 	story_wait(story_start_read(world, 1, REGION(20)), 1000);
+	world->nodes[1]->target_is_deaf = true; /* so that the node gets a table instead */
+	story_run_ms(world, 1000);
 	story_set_leg_offline(world, 2, 0, true);
 	STORY_AWAIT(world, device->suspended && !device->administration.held);
 	device->administration.held = true; /* so that its helper cannot resume it */
@@ -227,9 +229,143 @@ static void tell_former_target_is_resumed(struct world *world)
 	run_converge(world);
 }
 
+/* --- legs that are dropped in place --- */
+
+static bool has_dropped(struct world *world, uint32_t node)
+{
+	return story_device(world, node)->live->leg_count < target_of(world, node)->leg_count;
+}
+
+static void start_quiet(struct world *world)
+{
+	story_start_fenced(world);
+	story_expect_writes(world);
+	story_run_ms(world, 20000);
+}
+
+static void tell_leg_is_dropped_in_place(struct world *world)
+{
+	struct counts before;
+
+	start_quiet(world);
+	before = world->counts;
+	story_break_leg(world, 0);
+	story_wait(story_start_write(world, 2, REGION(5)), 300);
+	story_expect(world, world->counts.of[COUNT_LEG_LOOKS] == before.of[COUNT_LEG_LOOKS],
+		     "the write waits for no look");
+	story_run_ms(world, 3000);
+	story_expect(world, has_dropped(world, 1) && has_dropped(world, 2) && has_dropped(world, 3),
+		     "all nodes drop the leg");
+	story_expect(world, world->counts.of[COUNT_SUSPENDS] == before.of[COUNT_SUSPENDS],
+		     "no node is suspended");
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+static void tell_dropped_leg_outlasts_daemon(struct world *world)
+{
+	const struct mirror_set *table;
+
+	start_quiet(world);
+	table = story_device(world, 2)->live;
+	story_break_leg(world, 0);
+	story_write(world, 2, REGION(5));
+	story_run_ms(world, 3000);
+	node_kill_daemon(world->nodes[2]);
+	story_run_ms(world, 1000);
+	node_start_daemon(world->nodes[2]);
+	story_wait(story_start_write(world, 2, REGION(6)), 20000);
+	story_run_ms(world, 10000);
+	story_expect(world, story_device(world, 2)->live == table, "the table stays");
+	run_converge(world);
+}
+
+/* Node 3 could read the first leg for as long as its target has not asked. */
+static void tell_drop_awaits_every_reader(struct world *world)
+{
+	struct story_io *write;
+
+	start_quiet(world);
+	world->nodes[3]->target_is_deaf = true;
+	story_legs(world)->broken[1][0] = true;
+	write = story_start_write(world, 1, REGION(5));
+	story_run_ms(world, 5000);
+	story_expect(world, !write->is_over, "the write waits");
+	world->nodes[3]->target_is_deaf = false;
+	story_wait(write, 3000);
+	story_expect_read_back(write, 3, 1000);
+	story_expect(world, has_dropped(world, 3), "node 3 needs no table");
+	run_converge(world);
+}
+
+static void tell_drop_beside_kernels_mirror(struct world *world)
+{
+	struct story_io *write;
+
+	start_quiet(world);
+	story_device(world, 3)->helper_delay_us = 2 * US_PER_S;
+	story_legs(world)->broken[1][0] = true;
+	write = story_start_write(world, 1, REGION(5));
+	story_wait(write, 10000);
+	story_expect_read_back(write, 3, 10000);
+	story_expect(world, has_dropped(world, 1) && has_dropped(world, 2),
+		     "the targets need no table");
+	run_converge(world);
+}
+
+/* Only the label of the second leg says that the first one lacks the write. */
+static void tell_drop_is_in_the_labels(struct world *world)
+{
+	struct story_io *write;
+
+	start_quiet(world);
+	story_break_leg(world, 0);
+	write = story_start_write(world, 2, REGION(5));
+	story_wait(write, 1000);
+	story_power_off_all(world);
+	legs_mend(story_legs(world));
+	for (uint32_t node = 1; node <= NODES; node++) {
+		store_lose(world->nodes[node]);
+		node_power_on(world->nodes[node]);
+	}
+	STORY_AWAIT(world, story_is_running(world, 1));
+	story_expect_read_back(write, 1, 30000);
+	run_converge(world);
+}
+
+/* The third leg refuses only this write. */
+static void tell_second_leg_fails_in_drop(struct world *world)
+{
+	struct legs *legs = story_legs(world);
+	struct story_io *write;
+
+	start_quiet(world);
+	story_write(world, 1, REGION(5));
+	legs->broken[1][0] = legs->broken[1][2] = true;
+	write = story_start_write(world, 1, REGION(5));
+	STORY_AWAIT(world, target_of(world, 1)->failed_legs);
+	legs->broken[1][2] = false;
+	story_wait(write, 30000);
+	story_run_ms(world, 20000);
+	run_converge(world);
+}
+
 static void with_target(struct settings *settings)
 {
 	story_recommended(settings);
+	settings->has_labels = true;
+	settings->own_target_nodes = UINT32_MAX;
+}
+
+static void with_target_on_two(struct settings *settings)
+{
+	with_target(settings);
+	settings->own_target_nodes = NODE_BIT(1) | NODE_BIT(2);
+}
+
+static void with_three_legs(struct settings *settings)
+{
+	story_with_three_legs(settings);
 	settings->has_labels = true;
 	settings->own_target_nodes = UINT32_MAX;
 }
@@ -264,6 +400,16 @@ const struct story target_stories[] = {
 	      with_target),
 	STORY(former_target_is_resumed, "it reads nothing before a daemon has accepted it",
 	      with_target),
+	STORY(leg_is_dropped_in_place, "writes go on without a table, a suspend or a look",
+	      with_target),
+	STORY(dropped_leg_outlasts_daemon, "the next daemon knows that the table has dropped it",
+	      with_target),
+	STORY(drop_awaits_every_reader, "also one whose daemon or target is slow", with_target),
+	STORY(drop_beside_kernels_mirror, "a node without the target gets a table",
+	      with_target_on_two),
+	STORY(drop_is_in_the_labels, "so the mirror starts without any node's files", with_target),
+	STORY(second_leg_fails_in_drop, "a write that it has missed is not complete",
+	      with_three_legs),
 };
 
 const size_t target_story_count = sizeof(target_stories) / sizeof(target_stories[0]);

@@ -19,6 +19,7 @@ struct known_layout;
 struct label_area;
 struct legs_layout;
 struct node;
+struct offered_layout;
 struct san;
 struct world;
 
@@ -43,6 +44,7 @@ struct legs {
 	const struct legs_layout *used; /* the last of them that clogd had a node use; NULL: none */
 	const struct legs_layout *accepted; /* the last of these whose RESUME was not refused */
 	uint32_t accepted_id;               /* the administrator's number of that one */
+	struct offered_layout *offered;     /* users/in_place_helper.c; the latest first */
 	uint32_t changes; /* how often that has got another number; a number can come back */
 	uint32_t content[LEG_DEVICES][BLOCKS_MAX];
 	uint32_t writer[LEG_DEVICES][BLOCKS_MAX]; /* node that wrote it last */

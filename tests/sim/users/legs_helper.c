@@ -12,6 +12,7 @@
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/mirror.h"
 #include "tests/sim/users/admin_internal.h"
+#include "tests/sim/users/in_place_helper.h"
 #include "tests/sim/users/redefine.h"
 #include "tests/sim/users/repair_helper.h"
 #include "tests/sim/world.h"
@@ -437,6 +438,7 @@ void legs_helper_add_ports(struct engine_ports *ports)
 {
 	legs_look_add_ports(ports);
 	repair_helper_add_ports(ports);
+	in_place_helper_add_ports(ports);
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
 	ports->advance_labels = port_advance;

@@ -41,7 +41,8 @@ uint64_t logfailure_unheard_until(const struct engine *engine, const struct inst
 static bool is_held(const struct engine *engine, const struct locallog *log,
 		    const struct regionlog *state)
 {
-	return log->active && log->active->args.block_on_error &&
+	return log->active &&
+	       (log->active->args.block_on_error || !instance_quirks(log->active).hides_failures) &&
 	       !is_being_replaced(engine, log, state);
 }
 

@@ -120,7 +120,8 @@ void silentfailure_follow(struct engine *engine, struct locallog *log)
 	uint32_t asked;
 	uint32_t asked_all;
 
-	if (!instance || instance->args.is_own_target || instance->state != INSTANCE_ACTIVE ||
+	if (!instance || !instance_quirks(instance).hides_failures ||
+	    instance->state != INSTANCE_ACTIVE ||
 	    engine->now_ms < instance->count.asked_ms + STATUS_MS)
 		return;
 	asked = instance->count.asked;

@@ -32,6 +32,8 @@ int legs_actions_run(const struct helper_request *asked)
 		error = change_prepare(&request, &answer);
 	else if (asked->action == HELPER_USE)
 		error = change_resume(&request, &answer);
+	else if (asked->action == HELPER_SECURE)
+		error = leg_labels_secure(&request);
 	else
 		error = leg_labels_advance(&request);
 	if (!error || asked->action == HELPER_CHANGE || asked->action == HELPER_USE)

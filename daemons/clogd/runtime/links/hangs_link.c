@@ -41,7 +41,7 @@ static void tick(void *data)
 	qb_loop_timer_handle ignored;
 
 	turn_take();
-	if (runtime->engine && !runtime->stopping)
+	if (runtime->engine && !runtime->stopping && !engine_is_hurried(runtime->engine))
 		hang_watch_tick(runtime->hang_watch);
 	helper_waits_log();
 	turn_give();

@@ -2,9 +2,11 @@
 #include "daemons/clogd/runtime/links/legs_link.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "common/memory.h"
 #include "daemons/clogd/devices/helper_actions.h"
@@ -16,6 +18,7 @@
 #include "daemons/clogd/runtime/links/saved_link.h"
 #include "daemons/clogd/runtime/loop/runtime_state.h"
 #include "daemons/shared/files/disk_set_file.h"
+#include "daemons/shared/paths.h"
 #include "daemons/shared/tables/next_table.h"
 
 /* --- ports --- */
@@ -43,6 +46,62 @@ static void port_use(void *context, const char *uuid, uint32_t configured_id,
 {
 	leg_tasks_start(&((struct runtime *)context)->legs, HELPER_USE, uuid, configured_id, layout,
 			no_orders);
+}
+
+static void port_wake_target(void *context, const char *uuid)
+{
+	int descriptor = open(KERNEL_TARGET_PATH "/parameters/wake", O_WRONLY | O_CLOEXEC);
+
+	(void)context;
+	/* The engine tries again while the target does not ask. */
+	if (descriptor < 0)
+		return;
+	(void)!write(descriptor, uuid, strlen(uuid));
+	close(descriptor);
+}
+
+static bool port_can_save(void *context, const char *uuid)
+{
+	struct runtime *runtime = context;
+
+	return !runtime->run_files.unwritten && !leg_saves_error(runtime->leg_saves, uuid) &&
+	       legs_file_works();
+}
+
+struct saves_wait {
+	struct runtime *runtime;
+	char uuid[ULOG_UUID_SIZE];
+};
+
+static void saves_ended(void *context)
+{
+	struct saves_wait *wait = context;
+
+	engine_saves_ended(wait->runtime->engine, runtime_now_ms(wait->runtime), wait->uuid);
+	free(wait);
+}
+
+static bool port_await_saves(void *context, const char *uuid)
+{
+	struct runtime *runtime = context;
+	struct saves_wait *wait;
+
+	if (!leg_saves_hold_up(runtime->leg_saves, uuid))
+		return false;
+	wait = memory_new(1, sizeof(*wait));
+	wait->runtime = runtime;
+	ulog_uuid_copy(wait->uuid, uuid);
+	leg_saves_await(runtime->leg_saves, uuid, saves_ended, wait);
+	return true;
+}
+
+static void port_secure(void *context, const char *uuid, uint32_t configured_id,
+			const struct legs_layout *layout)
+{
+	struct runtime *runtime = context;
+
+	removals_helper_begins(&runtime->removals, uuid);
+	leg_tasks_start(&runtime->legs, HELPER_SECURE, uuid, configured_id, layout, no_orders);
 }
 
 static const char *port_describe(void *context, const char *uuid)
@@ -101,6 +160,10 @@ void legs_link_ports(struct engine_ports *ports)
 	ports->look_at_legs = port_look;
 	ports->change_legs = port_change;
 	ports->use_legs = port_use;
+	ports->wake_target = port_wake_target;
+	ports->can_save = port_can_save;
+	ports->await_saves = port_await_saves;
+	ports->secure_labels = port_secure;
 	ports->describe_change = port_describe;
 	ports->prefer_leg = port_prefer;
 	ports->identify_disks = port_identify;
@@ -173,6 +236,14 @@ static void changed(void *context, const char *uuid, int result, const struct he
 	labels_helper_ended(runtime, uuid);
 }
 
+static void secured(void *context, const char *uuid, uint32_t devices_id, int result)
+{
+	struct runtime *runtime = context;
+
+	removals_helper_ended(&runtime->removals, uuid);
+	engine_labels_secured(runtime->engine, runtime_now_ms(runtime), uuid, devices_id, result);
+}
+
 static void advanced(void *context, const char *uuid, int result)
 {
 	struct runtime *runtime = context;
@@ -223,6 +294,7 @@ void legs_link_init(struct runtime *runtime)
 		.located = located,
 		.seen = seen,
 		.changed = changed,
+		.secured = secured,
 		.advanced = advanced,
 		.repaired = repaired,
 	};

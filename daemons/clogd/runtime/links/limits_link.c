@@ -25,7 +25,7 @@ static void call_after(struct runtime *runtime, uint64_t delay_ns, void (*functi
 static void check(struct runtime *runtime)
 {
 	turn_take();
-	if (runtime->engine && !runtime->stopping)
+	if (runtime->engine && !runtime->stopping && !engine_is_hurried(runtime->engine))
 		limits_watch_check(runtime->limits.watch);
 	turn_give();
 }

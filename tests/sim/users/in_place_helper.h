@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The ports with which a daemon has the own target drop legs in place, and what the checks must know of such a change. */
+#ifndef CLOGD_SIM_IN_PLACE_HELPER_H
+#define CLOGD_SIM_IN_PLACE_HELPER_H
+
+#include <stdint.h>
+
+struct daemon;
+struct engine_ports;
+struct mirror_set;
+
+void in_place_helper_add_ports(struct engine_ports *ports);
+/* After each message, which may have been an OP_DROP. */
+void in_place_helper_follow(struct daemon *daemon);
+/* As host_show_legs(). */
+void in_place_helper_show(struct mirror_set *set, uint32_t legs, uint32_t devices_id);
+
+#endif
