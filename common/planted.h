@@ -147,6 +147,10 @@
 	    "a leg is dropped in place while a node may read it")                                  \
 	BUG(OFFER_EARLY, "offer-early",                                                            \
 	    "a node offers a layout while its target reads other legs")                            \
+	BUG(TARGET_FORGETS_LEFT, "target-forgets-left",                                            \
+	    "a suspend does not wait for writes to a dropped leg")                                 \
+	BUG(DETACH_BEFORE_LEFT, "detach-before-left",                                              \
+	    "a node detaches while it still writes the log of a dropped leg")                      \
 	BUG(DROP_UNSECURED, "drop-unsecured",                                                      \
 	    "a leg is dropped in place before the labels say so")                                  \
 	BUG(DROP_UNSAVED, "drop-unsaved",                                                          \

@@ -69,3 +69,11 @@ void completions_take(struct engine *engine, const struct disk_result *result)
 	}
 	free(job.buffer);
 }
+
+void completions_leave_dropped(struct engine *engine, const struct instance *table)
+{
+	struct disk_result result;
+
+	while (diskjob_leave_part(engine, table, &result))
+		completions_take(engine, &result);
+}

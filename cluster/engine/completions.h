@@ -5,7 +5,10 @@
 
 struct disk_result;
 struct engine;
+struct instance;
 
 void completions_take(struct engine *engine, const struct disk_result *result);
+/* The table has dropped legs: ends the jobs that wait only for those. */
+void completions_leave_dropped(struct engine *engine, const struct instance *table);
 
 #endif

@@ -87,6 +87,8 @@ uint64_t engine_deadline_ms(const struct engine *engine)
 		deadline = engine->now_ms + SEND_AGAIN_MS;
 	if (legs_deadline_ms(engine) < deadline)
 		deadline = legs_deadline_ms(engine);
+	if (engine->hangs_due_ms && engine->hangs_due_ms < deadline)
+		deadline = engine->hangs_due_ms;
 	if (proposals_deadline_ms(engine) < deadline)
 		deadline = proposals_deadline_ms(engine);
 	if (commands_deadline_ms(engine) < deadline)

@@ -642,6 +642,9 @@ void engine_leg_failed(struct engine *engine, uint64_t now_ms, const char *uuid)
 void engine_disks_surveyed(struct engine *engine, uint64_t now_ms, struct hang_survey *survey)
 {
 	arrive(engine, now_ms);
+	for (size_t i = 0; i < survey->mirror_count; i++)
+		survey->mirrors[i].can_leave_io =
+			in_place_can_leave_io(engine, survey->mirrors[i].uuid);
 	hangs_surveyed(engine, survey);
 	finish(engine);
 }
@@ -690,6 +693,9 @@ int engine_watch_region(struct engine *engine, uint64_t now_ms, const char *uuid
 	arrive(engine, now_ms);
 	if (log && log->active && legs_may_lack(engine, uuid, region))
 		return -ENODATA;
+	/* The caller takes the legs from the table. */
+	if (log && instance_shows_dropped(log->active))
+		return -EAGAIN;
 	return regionwatch_begin(engine, uuid, region, watch);
 }
 
@@ -777,6 +783,7 @@ void engine_tick(struct engine *engine, uint64_t now_ms)
 		if (!log->resting)
 			tick_log(engine, log);
 	orphan_follow(engine);
+	hangs_follow_time(engine);
 	if (housekeeping_is_due(engine)) {
 		housekeeping_run(engine);
 		forget_removed_nodes(engine);

@@ -486,10 +486,12 @@ static void describe_reconnect(const struct locallog *log, struct engine_log_sta
 static void describe_hangs(const struct engine *engine, struct lists *lists,
 			   struct engine_log_status *status)
 {
-	if (!hangs_describe(engine, status->uuid, lists->hang_reason, sizeof(lists->hang_reason)))
-		return;
-	status->reason = lists->hang_reason;
-	status->writes_wait = true;
+	bool holds_writes = hangs_hold_writes(engine, status->uuid);
+
+	if ((holds_writes || !status->writes_wait) &&
+	    hangs_describe(engine, status->uuid, lists->hang_reason, sizeof(lists->hang_reason)))
+		status->reason = lists->hang_reason;
+	status->writes_wait |= holds_writes;
 }
 
 /* A later reason replaces an earlier one. None matters while the node is frozen, and only the next table ends a refusal. */

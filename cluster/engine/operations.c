@@ -3,6 +3,7 @@
 #include "cluster/engine/operations.h"
 
 #include "cluster/engine/commands/commands.h"
+#include "cluster/engine/completions.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/hangs/hangs.h"
 #include "cluster/engine/housekeeping.h"
@@ -100,6 +101,8 @@ static void local_effects(struct engine *engine, struct locallog *log, uint32_t 
 	else if (!outcome->refused)
 		newtable_heard(log, origin, op);
 	in_place_hear(engine, log, origin, op, outcome);
+	if (op->kind == OP_DROP && log->active)
+		completions_leave_dropped(engine, log->active);
 	/* A node that joins later may be the one that knows. */
 	if ((op->kind == OP_DROP || op->kind == OP_LEGS || op->kind == OP_RECORD ||
 	     op->kind == OP_PROPOSAL) &&

@@ -33,6 +33,7 @@ void host_end(struct target *target, struct target_io *io, enum host_result resu
 /* --- These may wait --- */
 
 void host_wait(struct target *target, bool (*is_over)(struct target *target));
+void host_sleep(struct target *target, unsigned int ms);
 /* Returns when no job runs or is planned. */
 void host_end_jobs(struct target *target);
 /* Makes the daemon look at the letters. */
@@ -41,8 +42,12 @@ void host_announce_error(struct target *target);
 /* From now on, the table's words and status have only these legs, and that device-set number. */
 void host_show_legs(struct target *target, unsigned int legs, uint32_t devices_id);
 
-/* Begins to write the same bytes to these legs, or to flush them. target_write_ended() follows. */
-void host_write(struct target *target, struct target_io *io, unsigned int legs);
+/* Begins to write the same bytes to `target->legs`, or to flush them. target_write_ended() follows. */
+void host_write(struct target *target, struct target_io *io);
+/* Writes under way no longer wait for legs that are not in `target->legs`. Their I/O to such legs is left behind. */
+void host_leave_writes(struct target *target);
+/* Whether a read or write of one of these legs is under way, also one that was left behind. Copies do not count. */
+bool host_uses_legs(struct target *target, unsigned int legs);
 /* Begins to read `io->leg`. target_read_ended() follows. */
 void host_read(struct target *target, struct target_io *io);
 /* Copies the region from the leg `source` to the others of `legs`. Returns the legs that have failed. */

@@ -36,10 +36,12 @@ static uint64_t make_question(const struct target *target)
 	       (target->failed_legs ? FACT_FAILED : 0);
 }
 
-/* Only this job changes `legs` and `shown_legs`. */
+/* The table names a leg for as long as I/O to the leg is under way. Only this job changes `legs` and `shown_legs`. */
 static void show_legs(struct target *target)
 {
-	uint32_t devices_id = host_ask(target, QUESTION_NUMBER | target->legs);
+	uint32_t devices_id = host_uses_legs(target, target->shown_legs & ~target->legs)
+				      ? 0
+				      : host_ask(target, QUESTION_NUMBER | target->legs);
 
 	if (devices_id) {
 		host_show_legs(target, target->legs, devices_id);

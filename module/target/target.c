@@ -71,15 +71,26 @@ static bool has_no_work(struct target *target)
 	return !has_work;
 }
 
+/* Once the device counts as suspended, the cluster may take a dropped leg back, and an old write would land on newer data. */
+static void await_dropped_legs(struct target *target)
+{
+	while (host_uses_legs(target, QUESTIONS_ALL_LEGS & ~READ_ONCE(target->legs)) &&
+	       !PLANTED(TARGET_FORGETS_LEFT))
+		host_sleep(target, TARGET_POLL_MS);
+}
+
 /* At PRESUSPEND the daemon gives this node's regions to other nodes, so no copy may be under way then. */
 void target_begin_suspend(struct target *target)
 {
+	/* The mirror works meanwhile, and so may drop another leg. */
+	await_dropped_legs(target);
 	host_lock(target);
 	target->is_suspending = true;
 	if (target->unreported.count)
 		host_wake(target, TARGET_JOB_RESYNC, 0);
 	queues_unlock(target);
 	host_wait(target, has_no_work);
+	await_dropped_legs(target);
 }
 
 /* POSTSUSPEND ends all marks of the target, so it sends no CLEARs. The other nodes may go on without its legs from then on. */

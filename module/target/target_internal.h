@@ -48,7 +48,7 @@ struct mark *writes_find_mark(const struct target *target, uint32_t region);
 void writes_unblock(struct target *target);
 /* Locked. Sets that letter for each of these legs. */
 void writes_note_failure(struct target *target, unsigned int legs, char letter);
-/* Writes go on without these legs. Those that have missed no other leg are complete. */
+/* Writes go on without these legs, and those that lack no other leg are complete. Does nothing during a suspend. */
 void writes_drop_legs(struct target *target, unsigned int legs);
 
 /* --- reads.c --- */

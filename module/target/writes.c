@@ -113,7 +113,7 @@ void writes_unlock_and_begin(struct target *target, struct target_queue *ready)
 
 	queues_unlock(target);
 	while ((io = queue_pop(ready)))
-		host_write(target, io, READ_ONCE(target->legs));
+		host_write(target, io);
 }
 
 void writes_unblock(struct target *target)
@@ -129,7 +129,7 @@ void target_write(struct target *target, struct target_io *io)
 	struct target_queue ready = {0};
 
 	if (try_to_begin(target, io, WRITE_NEEDS_LEASE)) {
-		host_write(target, io, READ_ONCE(target->legs));
+		host_write(target, io);
 		return;
 	}
 	orders_note_use(target);
@@ -182,6 +182,10 @@ void writes_drop_legs(struct target *target, unsigned int legs)
 	struct target_io *io;
 
 	host_lock(target);
+	if (target->is_suspending) {
+		host_unlock(target);
+		return;
+	}
 	WRITE_ONCE(target->legs, target->legs & ~legs);
 	WRITE_ONCE(target->failed_legs,
 		   PLANTED(TARGET_FORGETS_FAILURE) ? 0 : target->failed_legs & ~legs);
@@ -195,5 +199,6 @@ void writes_drop_legs(struct target *target, unsigned int legs)
 	target->mark_again_ms = 0;
 	host_wake(target, TARGET_JOB_MARKS, 0);
 	writes_unlock_and_begin(target, &ready);
+	host_leave_writes(target);
 	queue_end_all(target, &written, HOST_SUCCESS);
 }

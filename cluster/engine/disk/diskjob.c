@@ -23,6 +23,7 @@ struct disk_part {
 	uint64_t key;
 	bool is_opening;
 	bool has_data;
+	bool has_ended;
 };
 
 struct disk_wait {
@@ -32,6 +33,7 @@ struct disk_wait {
 	enum disk_job_kind kind; /* OPEN instead where the device is not open */
 	struct locallog *log;    /* NULL: nobody waits any more */
 	struct instance *instance;
+	const struct instance *left_by; /* it stands for a part whose job has ended without it */
 
 	/* Without parts, the job has gone to the table's log device. */
 	struct disk_part parts[LEGS_MAX];
@@ -54,6 +56,8 @@ static bool gets_part(const struct engine *engine, const struct disk_wait *wait,
 {
 	if (wait->kind == DISK_OPEN)
 		return area->handle < 0;
+	if (wait->purpose == DISK_FOR_PROBE && legs_disk_hangs(engine, wait->log->uuid, area->leg))
+		return false;
 	/* A leg that is being dropped may hang, and can do without clean bits. No leg can do without a mark. */
 	if (wait->purpose == DISK_FOR_CLEANING &&
 	    !legs_use_disk(engine, wait->log->uuid, area->leg))
@@ -166,6 +170,8 @@ void diskjob_rest_slots(struct engine *engine)
 void diskjob_forget_instance(struct engine *engine, const struct instance *instance)
 {
 	for (struct disk_wait *wait = engine->jobs; wait; wait = wait->next) {
+		if (wait->left_by == instance)
+			wait->left_by = NULL;
 		if (wait->instance != instance)
 			continue;
 		if (wait->purpose == DISK_FOR_WRITE || wait->purpose == DISK_FOR_CLEANING ||
@@ -298,7 +304,9 @@ static void end_parts(struct disk_wait *wait, struct disk_finished *finished)
 
 static bool has_job(const struct disk_wait *wait, uint64_t id)
 {
-	return id == wait->id || (id > wait->id && id < wait->id + wait->part_count);
+	if (!wait->part_count)
+		return id == wait->id;
+	return id - wait->id < wait->part_count && !wait->parts[id - wait->id].has_ended;
 }
 
 static bool is_open_job(const struct disk_wait *wait, uint64_t id)
@@ -321,9 +329,13 @@ bool diskjob_finish(struct engine *engine, const struct disk_result *result,
 	is_wanted = wait->log;
 	if (!is_wanted && is_open_job(wait, result->id))
 		logareas_close_handle(engine, (int)result->result);
-	if (wait->part_count &&
-	    ((is_wanted && !end_part(engine, wait, result)) || --wait->parts_left > 0))
-		return false;
+	if (wait->part_count) {
+		if (is_wanted && !end_part(engine, wait, result))
+			return false;
+		wait->parts[result->id - wait->id].has_ended = true;
+		if (--wait->parts_left > 0)
+			return false;
+	}
 	*at = wait->next;
 	*finished = (struct disk_finished){
 		.log = wait->log, .instance = wait->instance, .purpose = wait->purpose};
@@ -336,4 +348,42 @@ bool diskjob_finish(struct engine *engine, const struct disk_result *result,
 	free(wait->buffer);
 	free(wait);
 	return is_wanted;
+}
+
+/* --- parts for legs that were dropped --- */
+
+/* The entry comes behind that of the part's job, so it takes the second result with that id. */
+static void leave_part(struct disk_wait *wait, size_t index)
+{
+	struct disk_wait *left = memory_new(1, sizeof(*left));
+
+	*left = (struct disk_wait){.next = wait->next,
+				   .id = wait->id + index,
+				   .kind = wait->parts[index].is_opening ? DISK_OPEN : wait->kind,
+				   .left_by = wait->instance};
+	wait->next = left;
+}
+
+bool diskjob_leave_part(struct engine *engine, const struct instance *table,
+			struct disk_result *result)
+{
+	for (struct disk_wait *wait = engine->jobs; wait; wait = wait->next) {
+		for (size_t i = 0; wait->log && wait->instance == table && i < wait->part_count;
+		     i++) {
+			if (wait->parts[i].has_ended || logareas_find(table, wait->parts[i].key))
+				continue;
+			leave_part(wait, i);
+			*result = (struct disk_result){.id = wait->id + i, .result = -ENXIO};
+			return true;
+		}
+	}
+	return false;
+}
+
+bool diskjob_has_left_parts(const struct engine *engine, const struct instance *table)
+{
+	for (const struct disk_wait *wait = engine->jobs; wait; wait = wait->next)
+		if (wait->left_by == table)
+			return true;
+	return false;
 }

@@ -64,6 +64,14 @@ struct disk_finished {
 /* False: it goes on, or nobody waits for it any more and it is cleaned up. */
 bool diskjob_finish(struct engine *engine, const struct disk_result *result,
 		    struct disk_finished *finished);
+/*
+ * A leg that the table has dropped may hang, so no job waits for it. False: none does. Otherwise the caller has to pass `result` to
+ * diskjob_finish(), in place of the answer of that leg.
+ */
+bool diskjob_leave_part(struct engine *engine, const struct instance *table,
+			struct disk_result *result);
+/* Such a leg has yet to answer, so a write may still land there. */
+bool diskjob_has_left_parts(const struct engine *engine, const struct instance *table);
 void diskjob_free_all(struct engine *engine);
 
 #endif

@@ -97,14 +97,10 @@ void hang_give_up(struct hang_survey *survey, struct hang_case *cases, bool time
 		const struct hang_mirror *mirror = &survey->mirrors[i];
 
 		cases[i].cause = own_objection(mirror, &cases[i], timeout_is_off);
-		/*
-		 * A change of legs stops the mirror on all nodes until each has completed its I/O. So a disk whose I/O cannot
-		 * be ended is given up only while nothing waits for it.
-		 */
-		cases[i].given_up =
-			objects(&cases[i]) || mirror->is_stalled || cases[i].is_held_elsewhere
-				? 0
-				: cases[i].overdue;
+		/* Another table stops the mirror on all nodes until each has completed its I/O. */
+		cases[i].may_give_up = !objects(&cases[i]) && !hang_holds_mirror(mirror) &&
+				       !cases[i].is_held_elsewhere;
+		cases[i].given_up = cases[i].may_give_up ? cases[i].overdue : 0;
 	}
 	heed_other_users(survey, cases, vetoed);
 	for (size_t i = 0; i < survey->mirror_count; i++)

@@ -21,12 +21,18 @@ struct hang_case {
 	uint16_t overdue;       /* disks that have hung for long enough */
 
 	/* The answer. */
+	bool may_give_up; /* any disk, when it is overdue, even if its I/O does not end */
 	uint16_t given_up;
 	enum hang_cause cause; /* if a disk hangs; HANG_IN_MULTIPATH: only time stands in the way */
 };
 
 /* The mirror could go on without its hanging disks. Ignores `overdue`. */
 bool hang_has_other_leg(const struct hang_mirror *mirror, const struct hang_case *facts);
+/* Its legs cannot change before the I/O that hangs has ended. */
+static inline bool hang_holds_mirror(const struct hang_mirror *mirror)
+{
+	return mirror->is_stalled && !mirror->can_leave_io;
+}
 /* Fills the answers of `cases`, and `release` of the survey's queues. */
 void hang_give_up(struct hang_survey *survey, struct hang_case *cases, bool timeout_is_off);
 

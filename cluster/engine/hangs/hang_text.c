@@ -30,6 +30,9 @@ static const char *const causes[HANG_CAUSES] = {
 				     "mirror cannot do without that multipath device"),
 	[HANG_SHARED_WITH_USER] = ("multipath has no path, and another volume on that device is "
 				   "in use and would get errors" USE_RETRY),
+	[HANG_LEFT_BEHIND] =
+		("writes continue without that disk, but until its driver ends the waiting I/O, "
+		 "the mirror can get no other legs and cannot be stopped"),
 };
 
 void hang_text_disks(char *text, size_t size, uint16_t places, const uint32_t *nodes, size_t count)

@@ -24,7 +24,7 @@ struct report {
 	uint32_t node;
 	uint16_t places;
 	enum hang_cause cause;
-	bool is_stalled;
+	bool is_stalled; /* hang_holds_mirror() */
 	uint64_t told_ms;
 };
 
@@ -36,6 +36,7 @@ struct hang {
 	/* Of this node. */
 	uint16_t hanging; /* at the last survey, even if only for a moment */
 	uint16_t given_up;
+	bool may_give_up; /* as in struct hang_case */
 	uint64_t since_ms[DISK_PLACES];
 	bool has_other_leg;
 	uint64_t other_leg_ms; /* since when one has answered */
@@ -85,6 +86,16 @@ static struct report own_report(const struct engine *engine, const struct hang *
 	return (struct report){0};
 }
 
+static void tell_legs(struct engine *engine, const struct hang *hang)
+{
+	struct legs_hangs hangs = {.here = own_report(engine, hang).places,
+				   .until_ms = engine->now_ms + EXPIRE_MS};
+
+	for (size_t i = 0; i < hang->report_count; i++)
+		hangs.anywhere |= hang->reports[i].places;
+	legs_note_hangs(engine, hang->uuid, hangs);
+}
+
 /* Replaces that node's report. Frees the hang if nothing is left of it. */
 static void take_report(struct engine *engine, struct hang *hang, const struct report *report)
 {
@@ -103,6 +114,7 @@ static void take_report(struct engine *engine, struct hang *hang, const struct r
 		hang->reports[at] = *report;
 	}
 	hang->report_count = count;
+	tell_legs(engine, hang);
 	if (count == 0 && !hang->hanging)
 		free_hang(engine, hang);
 }
@@ -231,21 +243,50 @@ static uint16_t hanging_for(const struct engine *engine, const struct hang *hang
 	return places & hang->hanging;
 }
 
+static uint16_t timed_out(const struct engine *engine, const struct hang *hang)
+{
+	uint32_t timeout_ms = engine->settings.disk_timeout_ms;
+
+	return engine->now_ms >= hang->other_leg_ms + timeout_ms
+		       ? hanging_for(engine, hang, timeout_ms)
+		       : 0;
+}
+
+static bool shows_dropped(const struct engine *engine, const char *uuid)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	return log && instance_shows_dropped(log->active);
+}
+
+/* The legs of the record are among those of the surveyed table, or are about to replace these. */
+static bool precedes_record(const struct engine *engine, const struct mirror_record *record,
+			    const struct hang_mirror *mirror)
+{
+	return record && (record->entry.previous_id == mirror->table_id ||
+			  shows_dropped(engine, mirror->uuid));
+}
+
+/* The disks of that table which the cluster has dropped since. */
+static uint16_t dropped_from(const struct engine *engine, const struct mirror_record *record,
+			     const struct hang_mirror *mirror)
+{
+	if (!precedes_record(engine, record, mirror))
+		return 0;
+	return (uint16_t)(~legs_places_in_use(&record->entry.layout) &
+			  ~(record->entry.layout.log_in_memory ? 0 : LEGS_LOG_BIT));
+}
+
 static uint16_t find_overdue(const struct engine *engine, const struct hang *hang,
 			     const struct mirror_record *record, const struct hang_mirror *mirror)
 {
-	uint32_t timeout_ms = engine->settings.disk_timeout_ms;
-	uint16_t places = engine->now_ms >= hang->other_leg_ms + timeout_ms
-				  ? hanging_for(engine, hang, timeout_ms)
-				  : 0;
+	uint16_t places = timed_out(engine, hang);
 	uint16_t disks = 0;
 
 	/* A leg that may lack writes is dropped even if it answers again, and must not answer the reads that wait for it. */
 	places |= hang->hanging & legs_suspects(engine, mirror->uuid);
 	/* A disk that the cluster has dropped keeps all nodes waiting until this one can change its table. */
-	if (record && record->entry.previous_id == mirror->table_id)
-		places |= hang->hanging & ~legs_places_in_use(&record->entry.layout) &
-			  ~(record->entry.layout.log_in_memory ? 0 : LEGS_LOG_BIT);
+	places |= hang->hanging & dropped_from(engine, record, mirror);
 	for (size_t i = 0; i < mirror->disk_count; i++)
 		if (places & (1U << mirror->disks[i].place))
 			disks |= (uint16_t)(1U << i);
@@ -273,13 +314,16 @@ static struct hang_case open_case(struct engine *engine, struct hang_mirror *mir
 			      legs_can_agree(engine) && !node_is_frozen(engine),
 		.all_are_complete = record && !record->entry.only_first_leg_valid &&
 				    (mirror->table_id == record->entry.layout.devices_id ||
-				     mirror->table_id == record->entry.previous_id),
+				     precedes_record(engine, record, mirror)),
 		.has_log_on_legs = legs_have_log(engine, mirror->uuid),
 		.is_held_elsewhere = is_held_elsewhere(engine, hang),
 	};
 
 	hang->is_surveyed = true;
 	find_places(record, mirror);
+	for (size_t i = 0; shows_dropped(engine, mirror->uuid) && i < mirror->disk_count; i++)
+		if (dropped_from(engine, record, mirror) & 1U << mirror->disks[i].place)
+			mirror->disks[i].had_errors = true;
 	start_clocks(engine, hang, mirror, hang_has_other_leg(mirror, &facts));
 	facts.overdue = find_overdue(engine, hang, record, mirror);
 	return facts;
@@ -299,17 +343,61 @@ static void give_up(struct engine *engine, struct hang *hang, uint16_t places)
 	legs_give_up(engine, hang->uuid, places);
 }
 
+/* Surveys are seconds apart, so the timeout does not wait for the next one. */
+static void plan_timeout(struct engine *engine, const struct hang *hang)
+{
+	for (unsigned int place = 0; hang->may_give_up && place < DISK_PLACES; place++) {
+		uint64_t since_ms = hang->since_ms[place] > hang->other_leg_ms
+					    ? hang->since_ms[place]
+					    : hang->other_leg_ms;
+		uint64_t due_ms = since_ms + engine->settings.disk_timeout_ms;
+
+		if (hang->hanging & ~hang->given_up & 1U << place &&
+		    (!engine->hangs_due_ms || due_ms < engine->hangs_due_ms))
+			engine->hangs_due_ms = due_ms;
+	}
+}
+
+void hangs_follow_time(struct engine *engine)
+{
+	struct hang *hang;
+
+	if (!engine->hangs_due_ms || engine->now_ms < engine->hangs_due_ms)
+		return;
+	engine->hangs_due_ms = 0;
+	FOR_EACH_PART(engine, hang, hang) {
+		hang->may_give_up = hang->may_give_up && !node_is_frozen(engine) &&
+				    !is_held_elsewhere(engine, hang);
+		if (hang->may_give_up)
+			give_up(engine, hang, hang->given_up | timed_out(engine, hang));
+		plan_timeout(engine, hang);
+	}
+}
+
+static bool is_left_behind(const struct engine *engine, const struct hang *hang,
+			   const struct hang_mirror *mirror)
+{
+	return shows_dropped(engine, mirror->uuid) &&
+	       !(hang->hanging &
+		 ~dropped_from(engine, legs_find_record(engine, mirror->uuid), mirror));
+}
+
 static void close_case(struct engine *engine, const struct hang_mirror *mirror,
 		       const struct hang_case *facts)
 {
 	struct hang *hang = need_hang(engine, mirror->uuid);
 
 	hang->is_surveyed = false;
+	hang->may_give_up = facts->may_give_up;
 	give_up(engine, hang, places_of(mirror, facts->given_up));
+	plan_timeout(engine, hang);
 	publish(engine, hang,
 		(struct report){.places = hanging_for(engine, hang, REPORT_AFTER_MS),
-				.cause = facts->cause,
-				.is_stalled = mirror->is_stalled});
+				.cause = facts->cause != HANG_IN_MULTIPATH &&
+							 is_left_behind(engine, hang, mirror)
+						 ? HANG_LEFT_BEHIND
+						 : facts->cause,
+				.is_stalled = hang_holds_mirror(mirror)});
 }
 
 static void end_others(struct engine *engine)
@@ -320,7 +408,7 @@ static void end_others(struct engine *engine)
 		if (hang->is_surveyed)
 			continue;
 		hang->hanging = 0;
-		hang->has_other_leg = false;
+		hang->has_other_leg = hang->may_give_up = false;
 		give_up(engine, hang, 0);
 		publish(engine, hang, (struct report){0});
 	}
@@ -346,6 +434,17 @@ bool hangs_any_here(const struct engine *engine, const char *uuid)
 	const struct hang *hang = mirror_find(engine, uuid)->hang;
 
 	return hang && hang->hanging;
+}
+
+bool hangs_hold_writes(const struct engine *engine, const char *uuid)
+{
+	const struct hang *hang = mirror_find(engine, uuid)->hang;
+
+	for (size_t i = 0; hang && i < hang->report_count; i++)
+		if (hang->reports[i].cause != HANG_LEFT_BEHIND &&
+		    is_current(engine, &hang->reports[i]))
+			return true;
+	return false;
 }
 
 size_t hangs_nodes(const struct engine *engine, const char *uuid, uint8_t place, uint32_t *nodes)

@@ -31,6 +31,7 @@ enum hang_cause {
 	HANG_NO_OTHER_LEG,
 	HANG_SHARED_WITH_MIRROR,
 	HANG_SHARED_WITH_USER,
+	HANG_LEFT_BEHIND, /* the leg was dropped in place, and no write waits for it */
 	HANG_CAUSES,
 };
 
@@ -50,7 +51,8 @@ struct hang_mirror {
 	uint32_t table_id;  /* devices_id of the live table */
 	bool reads_one_leg; /* reads go to the first leg, and to no other if that fails */
 	bool is_suspended;
-	bool is_stalled; /* it has I/O under way, and completes none */
+	bool is_stalled;   /* it has I/O under way, and completes none */
+	bool can_leave_io; /* filled in by the engine: in_place_can_leave_io() */
 	/* Those of the live table: its legs in their order, and then its log device, if it has one. */
 	struct hang_disk disks[LEGS_MAX + 1];
 	size_t disk_count;

@@ -251,6 +251,8 @@ size_t legs_with_log(const struct engine *engine, const char *uuid, const struct
 		     struct leg_with_log legs[LEGS_MAX]);
 /* The record has the disk with that identity in use. */
 bool legs_use_disk(const struct engine *engine, const char *uuid, const char *id);
+/* A node has reported that the disk with that identity hangs. */
+bool legs_disk_hangs(const struct engine *engine, const char *uuid, const char *id);
 /* The PLACE_BIT() of the disk with that identity; 0: it is not the mirror's. */
 uint16_t legs_place_of(const struct engine *engine, const char *uuid, const char *id);
 /* The reverse, for a labelled leg. Valid until the next input. */

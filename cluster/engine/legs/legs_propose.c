@@ -6,6 +6,7 @@
 #include "cluster/engine/legs/legs_internal.h"
 
 #include "cluster/engine/legs/legs.h"
+#include "cluster/engine/legs/legs_silent.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
@@ -380,7 +381,8 @@ void legs_propose(struct engine *engine, struct legs_watch *watch)
 		add_spares(engine, watch, record, views.configured);
 		return;
 	}
-	if (can_wait(reason, &change) && !legs_take_turn(engine, watch->uuid)) {
+	if (can_wait(reason, &change) &&
+	    (legs_await_dropped(engine, watch) || !legs_take_turn(engine, watch->uuid))) {
 		watch->decide_ms = engine->now_ms + TURN_AGAIN_MS;
 		return;
 	}

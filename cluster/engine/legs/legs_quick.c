@@ -8,6 +8,7 @@
  */
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
+#include "cluster/engine/legs/legs_silent.h"
 #include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 
@@ -99,7 +100,10 @@ static bool is_conclusive(const struct engine *engine, const struct legs_watch *
 void legs_quickly_seen(struct engine *engine, const char *uuid, uint16_t working)
 {
 	struct legs_watch *watch = legs_need_watch(engine, uuid);
-	const uint16_t unreadable = legs_in_use(engine, watch) & (uint16_t)~working;
+	/* Legs that hang were not read. */
+	const uint16_t unknown =
+		legs_hanging(engine, watch) & (uint16_t) ~(watch->hangs.here | watch->given_up);
+	const uint16_t unreadable = legs_in_use(engine, watch) & (uint16_t) ~(working | unknown);
 	const struct legs_entry entry = legs_known_entry(engine, uuid);
 	const struct legs_sight sight = {.table_id = entry.layout.devices_id,
 					 .configured = entry.configured,

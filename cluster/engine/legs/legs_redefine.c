@@ -3,6 +3,7 @@
 
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
+#include "cluster/engine/legs/legs_silent.h"
 #include "cluster/engine/node/comparisons.h"
 #include "cluster/engine/node/node.h"
 #include "cluster/engine/peers/unfenced.h"
@@ -246,6 +247,9 @@ struct objection legs_vote_on_redefinition(struct engine *engine, const char *uu
 				"'clogctl status' on that node says why");
 	if (!(complete & ~failing))
 		return for_good("the leg that would be copied to the others has failed there");
+	if (watch && legs_await_dropped(engine, watch))
+		return for_now(
+			"I/O to a dropped leg still hangs on a node: 'clogctl status' names both");
 	if (complete & failing && removes_leg(&present, redefinition))
 		return for_now("another leg is just failing there");
 	return for_good(NULL);

@@ -15,8 +15,36 @@ void legs_give_up(struct engine *engine, const char *uuid, uint16_t places)
 		return;
 	/* No write may be waiting for them, and then the kernel reports no error. */
 	if (places & ~watch->given_up)
-		legs_look_at(engine, watch, engine->now_ms);
+		legs_want_quick_look(engine, watch, false);
 	watch->given_up = places;
+}
+
+void legs_note_hangs(struct engine *engine, const char *uuid, struct legs_hangs hangs)
+{
+	struct legs_watch *watch =
+		hangs.anywhere ? legs_need_watch(engine, uuid) : legs_find_watch(engine, uuid);
+
+	if (watch)
+		watch->hangs = hangs;
+}
+
+uint16_t legs_hanging(const struct engine *engine, const struct legs_watch *watch)
+{
+	return watch->given_up |
+	       (engine->now_ms < watch->hangs.until_ms ? watch->hangs.anywhere : 0);
+}
+
+bool legs_disk_hangs(const struct engine *engine, const char *uuid, const char *id)
+{
+	const struct legs_watch *watch = legs_find_watch(engine, uuid);
+
+	return watch && legs_hanging(engine, watch) & legs_place_of(engine, uuid, id);
+}
+
+bool legs_await_dropped(const struct engine *engine, const struct legs_watch *watch)
+{
+	return legs_find_record(engine, watch->uuid) &&
+	       LEGS_PLACES(legs_hanging(engine, watch)) & ~legs_in_use(engine, watch);
 }
 
 /* Each node has to load a table and complete its I/O for a change, so it should drop all bad disks at once. */

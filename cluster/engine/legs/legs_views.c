@@ -163,6 +163,17 @@ static void follow_failed_look(struct engine *engine, struct legs_watch *watch, 
 	watch->look.error = error;
 }
 
+/* Only writes to the dropped legs are left in that table, and no reload is needed for their errors. */
+static struct legs_sight as_after_drop(const struct engine *engine, const struct legs_watch *watch,
+				       const struct legs_sight *sight)
+{
+	struct legs_sight judged = *sight;
+
+	judged.table_id = legs_active_table(engine, watch->uuid)->args.devices_id;
+	judged.errors &= legs_in_use(engine, watch);
+	return judged;
+}
+
 void legs_seen(struct engine *engine, const char *uuid, int result, const struct legs_sight *sight)
 {
 	struct legs_watch *watch = legs_find_watch(engine, uuid);
@@ -179,6 +190,8 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 	} else if (result == 0 && sight->table_id) {
 		struct legs_sight judged = *sight;
 
+		if (instance_shows_dropped(legs_active_table(engine, uuid)))
+			judged = as_after_drop(engine, watch, sight);
 		judged.failing |= legs_failing_suspects(engine, watch, sight->failing);
 		sight = &judged;
 		failing = take_errors(engine, watch, sight);

@@ -40,6 +40,12 @@ struct legs_quick {
 	uint64_t hurried_ms; /* when legs_hurry() was last called; 0: the helper is needed */
 };
 
+/* legs_silent.c: the disks that nodes have reported to hang. */
+struct legs_hangs {
+	uint16_t here, anywhere;
+	uint64_t until_ms; /* they count until then, unless they are reported again */
+};
+
 /* The last view that a node has reported. */
 struct legs_heard {
 	struct legs_view view;
@@ -227,6 +233,7 @@ struct legs_watch {
 	uint32_t replaced_id;
 	struct legs_look look;
 	struct legs_quick quick;
+	struct legs_hangs hangs;
 	struct legs_views views;
 	struct legs_disk disks[DISK_PLACES];
 	struct legs_suspects suspects;

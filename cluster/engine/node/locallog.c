@@ -104,6 +104,11 @@ bool locallog_has_regions(const struct locallog *log, const uint64_t *regions, u
 	return true;
 }
 
+bool instance_shows_dropped(const struct instance *instance)
+{
+	return instance && instance->target.legs && instance->target.shown & ~instance->target.legs;
+}
+
 struct instance *instance_find(const struct locallog *log, uint64_t luid)
 {
 	struct instance *instance = log->instances;

@@ -88,6 +88,7 @@ struct target_orders {
 	uint16_t legs; /* that the table's device-set number stands for; 0: not known yet */
 	uint8_t places[LEGS_MAX]; /* of these, by their index in the table */
 	uint32_t configured_id;   /* of the disks that have those places; 0: not known yet */
+	uint64_t asked_ms;        /* for orders, last */
 	uint16_t shown, may_read; /* by the last question and its answer */
 	bool has_failed;          /* the last question has said so */
 };
@@ -316,6 +317,8 @@ uint64_t instance_first_asked(const struct instance *instance);
 uint64_t instance_long_copy_ms(const struct instance *instance);
 /* `instance` may be NULL, which has them all. */
 struct kernel_quirks instance_quirks(const struct instance *instance);
+/* Legs were dropped in place, but the kernel still shows the table with these legs and its former number. `instance` may be NULL. */
+bool instance_shows_dropped(const struct instance *instance);
 struct instance *instance_find(const struct locallog *log, uint64_t luid);
 /* A table was loaded for the log, and is not used yet. */
 bool locallog_has_new_table(const struct locallog *log);

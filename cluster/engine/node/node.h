@@ -81,6 +81,7 @@ struct engine {
 		carried; /* own marks of an earlier daemon, over a change of the state; carried.c */
 	uint64_t last_job;
 	uint64_t slots_rest_ms; /* diskjob_slot_is_free() */
+	uint64_t hangs_due_ms;  /* hangs_follow_time(); 0: never */
 	uint64_t housekeeping_ms, wake_kernels_ms;
 	bool quiescing;
 	bool hands_back; /* requests go back to the kernel, for the next daemon */

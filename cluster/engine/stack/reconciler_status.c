@@ -48,13 +48,17 @@ static size_t list_not_resumed(const struct engine *engine, const struct regionl
 			       bool begun, uint32_t nodes[VIEW_NODES_MAX])
 {
 	const struct legs_watch *watch = legs_find_watch(engine, state->uuid);
+	const struct locallog *log = locallog_find(engine, state->uuid);
+	const bool writes_already =
+		log && log->active && log->active->in_place.step == IN_PLACE_TELLING;
 	size_t count = 0;
 
 	for (size_t i = 0; i < state->node_count && count < VIEW_NODES_MAX; i++) {
 		const struct regionlog_node *node = &state->nodes[i];
 
 		if ((begun ? node->replaces : node->holds) ||
-		    (node->node == engine->settings.node && watch && !legs_table_is_settled(watch)))
+		    (node->node == engine->settings.node && watch &&
+		     !legs_table_is_settled(watch) && !writes_already))
 			nodes[count++] = node->node;
 	}
 	return count;

@@ -18,6 +18,7 @@
 #include "cluster/state/stack/stack.h"
 #include "common/memory.h"
 #include "common/planted.h"
+#include "module/target/questions.h"
 
 #define TARGET_MS     10000 /* for the target to follow its orders, or to end its copy */
 #define SEND_AGAIN_MS 1000  /* a message is lost in a partition */
@@ -82,6 +83,15 @@ static uint16_t find_next_legs(const struct engine *engine, const struct locallo
 	    (table->in_place.next_id && legs & ~table->in_place.next_legs))
 		return 0;
 	return is_change_fit(engine, log, entry) ? legs : 0;
+}
+
+bool in_place_can_leave_io(const struct engine *engine, const char *uuid)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+
+	return log && log->active && log->active->args.is_own_target && log->active->is_on_legs &&
+	       !node_some_cannot_read(engine, OP_DROP) && is_table_fit(engine, log) &&
+	       !recovery_is_copying(log);
 }
 
 /* --- before OP_DROP --- */
@@ -210,6 +220,13 @@ static void take_next_legs(struct engine *engine, struct locallog *log)
 									    : IN_PLACE_NONE);
 }
 
+/* It has heard of the drop, and keeps asking. A suspend would wait for its I/O to those legs, and all other I/O with it. */
+static bool awaits_dropped_legs(const struct engine *engine, const struct instance *table)
+{
+	return ORDERS_DROPPED(table->target.orders) & table->target.shown &&
+	       engine->now_ms < table->target.asked_ms + TARGET_MS;
+}
+
 /* The helper looks at the table afterwards, and loads another one if that still shows the former legs. */
 static void finish(struct engine *engine, struct locallog *log)
 {
@@ -217,7 +234,8 @@ static void finish(struct engine *engine, struct locallog *log)
 	struct in_place *change = &table->in_place;
 
 	if (table->state != INSTANCE_ACTIVE || legs_table_is_outdated(engine, log->uuid) ||
-	    (change->step == IN_PLACE_TELLING && engine->now_ms >= change->since_ms + TARGET_MS)) {
+	    (change->step == IN_PLACE_TELLING && engine->now_ms >= change->since_ms + TARGET_MS &&
+	     !awaits_dropped_legs(engine, table))) {
 		begin_step(engine, log, IN_PLACE_NONE);
 	} else if (change->step == IN_PLACE_CONFIRMING && resume_is_confirmed(engine, log)) {
 		change->withholds_drop = false;
@@ -238,6 +256,10 @@ void in_place_follow(struct engine *engine, struct locallog *log)
 	if (!log->active || !log->active->args.is_own_target)
 		return;
 	change = &log->active->in_place;
+	/* The daemon before this one has begun that. */
+	if (!change->step && log->active->state == INSTANCE_ACTIVE &&
+	    awaits_dropped_legs(engine, log->active) && !legs_table_is_outdated(engine, log->uuid))
+		begin_step(engine, log, IN_PLACE_TELLING);
 	if (change->step >= IN_PLACE_CONFIRMING)
 		finish(engine, log);
 	if (change->step >= IN_PLACE_CONFIRMING)

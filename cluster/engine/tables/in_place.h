@@ -7,12 +7,14 @@
  *  2. When each node has offered, or has suspended for a table, one of those that have offered writes the labels and sends OP_DROP.
  *  3. With that, the state and the tables of these nodes have the next device-set number, and the log is kept on the legs that stay.
  *  4. When a RESUME could be answered, the target gets the order to drop the legs. The writes that have waited are complete then.
+ *  5. When all I/O to those legs has ended, the table stops naming them. A leg that hangs can delay that for good.
  *
  * If anything else is to happen to the table, or a step fails, the reconciler loads a table instead.
  */
 #ifndef CLOGD_CLUSTER_IN_PLACE_H
 #define CLOGD_CLUSTER_IN_PLACE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct engine;
@@ -20,6 +22,8 @@ struct locallog;
 struct replica_outcome;
 struct wire_op;
 
+/* This node could drop a leg now without waiting for its writes to that leg. */
+bool in_place_can_leave_io(const struct engine *engine, const char *uuid);
 /* Takes the steps that are due. After a change of the record, it has to be called before reconciler_follow(). */
 void in_place_follow(struct engine *engine, struct locallog *log);
 /* For each ordered operation on the log. */

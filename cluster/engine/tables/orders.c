@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/engine/tables/orders.h"
 
+#include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/marks.h"
 #include "cluster/engine/node/node.h"
@@ -144,6 +145,16 @@ static uint64_t count_in_sync(const struct engine *engine, const struct locallog
 		       : 0;
 }
 
+/* The table goes on naming a leg to which this node has I/O under way, so that hangs/ sees the leg. */
+static uint32_t find_number(const struct engine *engine, const struct instance *instance,
+			    uint64_t question)
+{
+	return FACTS_SHOWN(question) == instance->target.legs &&
+			       !diskjob_has_left_parts(engine, instance)
+		       ? instance->args.devices_id
+		       : 0;
+}
+
 static uint32_t give_orders(struct engine *engine, struct locallog *log, struct instance *instance,
 			    uint64_t question)
 {
@@ -156,6 +167,7 @@ static uint32_t give_orders(struct engine *engine, struct locallog *log, struct 
 	note_places(engine, log, instance);
 	target->orders = find_orders(engine, log, instance);
 	target->has_failed = question & FACT_FAILED;
+	target->asked_ms = engine->now_ms;
 	target->shown = FACTS_SHOWN(question);
 	target->may_read = FACTS_READABLE(question) | ORDERS_READABLE(target->orders);
 	target->woken_orders = 0;
@@ -172,9 +184,7 @@ bool orders_answer(struct engine *engine, struct locallog *log, struct instance 
 	if (question == QUESTION_SYNC_COUNT)
 		reply_u64(engine, request, count_in_sync(engine, log, instance));
 	else if (is_question(request, QUESTION_NUMBER))
-		reply_u64(engine, request,
-			  FACTS_SHOWN(question) == instance->target.legs ? instance->args.devices_id
-									 : 0);
+		reply_u64(engine, request, find_number(engine, instance, question));
 	else if (is_question(request, QUESTION_ORDERS))
 		reply_u64(engine, request, give_orders(engine, log, instance, question));
 	else

@@ -11,6 +11,7 @@
  */
 #include <stdlib.h>
 
+#include "cluster/engine/disk/diskjob.h"
 #include "cluster/engine/disk/logdisk.h"
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/marks/activity.h"
@@ -352,7 +353,8 @@ static bool may_detach(const struct engine *engine, const struct locallog *log)
 	if (log->active->args.type == LOG_TYPE_CORE)
 		return true;
 	/* Even if another node is the writer by now: later ones expect no write from a node that has detached. */
-	if (!logdisk_is_quiet(log))
+	if (!logdisk_is_quiet(log) ||
+	    (diskjob_has_left_parts(engine, log->active) && !PLANTED(DETACH_BEFORE_LEFT)))
 		return false;
 	if (!logdisk_is_writer(engine, log))
 		return need_not_wait_for_writer(engine, log, state);

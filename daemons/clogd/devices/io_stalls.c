@@ -10,9 +10,6 @@
 #include "common/memory.h"
 #include "daemons/shared/sysfs.h"
 
-/* Time is counted in clock ticks, so a few fast requests may add none. Twice in a row that hardly ever happens. */
-#define STILL_INTERVALS 2
-
 enum { READS, WRITES, DIRECTIONS };
 
 /* The numbers after a device's name (Documentation/admin-guide/iostats.rst), from 0. Older kernels have fewer. */
@@ -101,7 +98,8 @@ static bool is_stalled(struct io_busy *now, const struct io_stalls *last)
 		if (before->in_flight[i] && now->in_flight[i] &&
 		    before->spent_ms[i] == now->spent_ms[i])
 			now->still[i] = before->still[i] + 1;
-	return now->still[READS] >= STILL_INTERVALS || now->still[WRITES] >= STILL_INTERVALS;
+	return now->still[READS] >= IO_STALLS_INTERVALS ||
+	       now->still[WRITES] >= IO_STALLS_INTERVALS;
 }
 
 void io_stalls_sample(struct io_stalls *stalls, const char *diskstats, const char *sysfs)

@@ -14,6 +14,9 @@
 
 #define IO_STALLS_DISKSTATS "/proc/diskstats"
 
+/* Time is counted in clock ticks, so a few fast requests may add none. Twice in a row that hardly ever happens. */
+#define IO_STALLS_INTERVALS 2
+
 struct io_busy;
 
 /* All zero before the first sample. */

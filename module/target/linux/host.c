@@ -2,6 +2,7 @@
 /* The lock, clock and threads of a target, its copies, and its requests to the daemon. */
 #include <linux/blkdev.h>
 #include <linux/completion.h>
+#include <linux/delay.h>
 #include <linux/dm-io.h>
 #include <linux/percpu.h>
 #include <linux/timekeeping.h>
@@ -76,33 +77,38 @@ void host_wait(struct target *target, bool (*is_over)(struct target *target))
 	wait_event(mirror_of(target)->signal, is_over(target));
 }
 
+void host_sleep(struct target *target, unsigned int ms)
+{
+	msleep(ms);
+}
+
 /* --- writes under way --- */
 
 void host_count_begun(struct target *target, uint32_t epoch)
 {
-	this_cpu_inc(mirror_of(target)->counts->begun[epoch & 1]);
+	this_cpu_inc(mirror_of(target)->cpus->begun[epoch & 1]);
 	smp_mb(); /* with that in host_have_all_ended() */
 }
 
 void host_count_ended(struct target *target, uint32_t epoch)
 {
-	this_cpu_inc(mirror_of(target)->counts->ended[epoch & 1]);
+	this_cpu_inc(mirror_of(target)->cpus->ended[epoch & 1]);
 	smp_mb(); /* the same */
 }
 
 /* As in SRCU: a write may end on another processor, so the ends are added up first. */
 bool host_have_all_ended(struct target *target, uint32_t epoch)
 {
-	struct write_counts __percpu *counts = mirror_of(target)->counts;
+	struct mirror_cpu __percpu *cpus = mirror_of(target)->cpus;
 	unsigned long balance = 0;
 	int cpu;
 
 	smp_mb(); /* with those of the two counts */
 	for_each_possible_cpu(cpu)
-		balance += READ_ONCE(per_cpu_ptr(counts, cpu)->ended[epoch & 1]);
+		balance += READ_ONCE(per_cpu_ptr(cpus, cpu)->ended[epoch & 1]);
 	smp_mb(); /* the beginning of each of these writes is seen below */
 	for_each_possible_cpu(cpu)
-		balance -= READ_ONCE(per_cpu_ptr(counts, cpu)->begun[epoch & 1]);
+		balance -= READ_ONCE(per_cpu_ptr(cpus, cpu)->begun[epoch & 1]);
 	return balance == 0;
 }
 

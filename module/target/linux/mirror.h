@@ -29,8 +29,13 @@ struct mirror_job {
 	struct mirror *mirror;
 };
 
-struct write_counts {
-	unsigned long begun[2], ended[2];
+/* What a processor has begun. Another one may end it. */
+struct mirror_cpu {
+	unsigned long begun[2], ended[2]; /* writes, by their epoch */
+	/* For each leg, I/O that cannot be left behind. Only the sum for all processors has a meaning. */
+	long awaited[TARGET_LEGS_MAX];
+	spinlock_t lock; /* for the list, and for `io` and `legs` of its entries */
+	struct list_head transfers;
 };
 
 /* What the table's words and status say. */
@@ -45,7 +50,7 @@ struct mirror {
 	struct mirror_leg legs[TARGET_LEGS_MAX];
 	unsigned int region_shift; /* a region has 2 to this power sectors */
 	sector_t sectors;          /* of the log, which may have one more region than the device */
-	struct write_counts __percpu *counts;
+	struct mirror_cpu __percpu *cpus;
 	struct target target;
 
 	spinlock_t lock ____cacheline_aligned; /* host_lock() */
@@ -61,10 +66,11 @@ struct mirror {
 	struct list_head link;     /* in the list of all */
 
 	mempool_t pages ____cacheline_aligned;
+	mempool_t transfers;
 	struct mutex pages_lock; /* for those who wait for the reserve */
 };
 
-/* Device-mapper allocates it with each bio, so no I/O needs other memory than pages. */
+/* Device-mapper allocates it with each bio. */
 struct mirror_io {
 	struct target_io io;
 	struct mirror *mirror;
@@ -75,13 +81,39 @@ struct mirror_io {
 	bool has_ended; /* the target has no further use for the result */
 	blk_status_t error;
 
-	atomic_t pending_legs;
-	unsigned long failed_legs;
-	struct work_struct zeroing;
+	unsigned long failed_legs; /* of a write */
+	union {
+		struct work_struct zeroing;
+		struct bio retry; /* of a read */
+	};
+};
+
+/* A write on its way to the legs. It has its own copy of the data, so it can outlast the write. */
+struct transfer {
+	struct list_head link;
+	struct mirror *mirror;
+	struct mirror_cpu *cpu;
+	struct mirror_io *io; /* NULL: the write has ended without the remaining legs */
+	unsigned int legs;    /* that have yet to answer */
 	unsigned int page_count;
 	struct bio_vec pages[PIECE_PAGES];
-	/* A bio for each leg follows. */
+	/* A bio for each leg of the table follows. */
 };
+
+/* Other flags could make a leg fail a request that it can serve. */
+#define PASSED_FLAGS                                                                        \
+	(REQ_OP_MASK | REQ_SYNC | REQ_META | REQ_PRIO | REQ_IDLE | REQ_FUA | REQ_PREFLUSH | \
+	 REQ_BACKGROUND | REQ_NOUNMAP)
+
+static inline struct mirror_io *own_io(struct target_io *io)
+{
+	return container_of(io, struct mirror_io, io);
+}
+
+static inline sector_t sector_on(const struct mirror_io *own, unsigned int leg)
+{
+	return own->mirror->legs[leg].offset + own->iter.bi_sector;
+}
 
 static inline struct mirror *mirror_of(struct target *target)
 {

@@ -32,8 +32,9 @@ static int wake_mirror(const char *uuid, const struct kernel_param *parameter)
 	struct mirror *mirror;
 
 	mutex_lock(&mirrors_lock);
-	list_for_each_entry(mirror, &mirrors, link) if (sysfs_streq(uuid, mirror->clears.uuid))
-		target_wake(&mirror->target);
+	list_for_each_entry(mirror, &mirrors, link)
+		if (sysfs_streq(uuid, mirror->clears.uuid))
+			target_wake(&mirror->target);
 	mutex_unlock(&mirrors_lock);
 	return 0;
 }
@@ -55,7 +56,8 @@ static void free_mirror(struct mirror *mirror)
 	for (int leg = 0; leg < TARGET_LEGS_MAX && mirror->legs[leg].device; leg++)
 		dm_put_device(mirror->ti, mirror->legs[leg].device);
 	mempool_exit(&mirror->pages);
-	free_percpu(mirror->counts);
+	mempool_exit(&mirror->transfers);
+	free_percpu(mirror->cpus);
 	kvfree(mirror->target.regions.marks);
 	kvfree(mirror->target.extents.marks);
 	kfree(mirror->log_words);
@@ -174,17 +176,26 @@ static int read_words(struct mirror *mirror, struct dm_arg_set *words)
 static int allocate(struct mirror *mirror)
 {
 	struct target *target = &mirror->target;
+	const size_t transfer_bytes =
+		sizeof(struct transfer) + target->leg_count * sizeof(struct bio);
+	int cpu;
 
 	mirror->ti->error = "Not enough memory";
 	target->regions.marks =
 		kvcalloc(mark_table_size(&target->regions), sizeof(struct mark), GFP_KERNEL);
 	target->extents.marks =
 		kvcalloc(mark_table_size(&target->extents), sizeof(struct mark), GFP_KERNEL);
-	mirror->counts = alloc_percpu(struct write_counts);
+	mirror->cpus = alloc_percpu(struct mirror_cpu);
 	mirror->queue = alloc_workqueue("clogd", WQ_MEM_RECLAIM | WQ_UNBOUND, 0);
 	mirror->copier = dm_kcopyd_client_create(NULL);
-	if (!target->regions.marks || !target->extents.marks || !mirror->counts || !mirror->queue ||
+	if (!target->regions.marks || !target->extents.marks || !mirror->cpus || !mirror->queue ||
 	    IS_ERR(mirror->copier))
+		return -ENOMEM;
+	for_each_possible_cpu(cpu) {
+		spin_lock_init(&per_cpu_ptr(mirror->cpus, cpu)->lock);
+		INIT_LIST_HEAD(&per_cpu_ptr(mirror->cpus, cpu)->transfers);
+	}
+	if (mempool_init_kmalloc_pool(&mirror->transfers, 1, transfer_bytes))
 		return -ENOMEM;
 	return mempool_init_page_pool(&mirror->pages, PIECE_PAGES, 0);
 }
@@ -211,8 +222,7 @@ static int mirror_ctr(struct dm_target *ti, unsigned int argc, char **argv)
 		return error;
 	}
 	ti->private = mirror;
-	ti->per_io_data_size =
-		sizeof(struct mirror_io) + mirror->target.leg_count * sizeof(struct bio);
+	ti->per_io_data_size = sizeof(struct mirror_io);
 	ti->num_write_zeroes_bios = 1;
 	ti->num_flush_bios = 1;
 	/* A device above takes flushes only if this one does when that is loaded, and a leg with a cache may come later. */

@@ -584,7 +584,7 @@ def fail_leg_and_show_it_in_the_log(mirror: LabelledMirror) -> None:
     node.run("dmsetup clear data")
 
 
-@scenario(**NEEDS | {"nodes": 2}, timeout=240)
+@scenario(**NEEDS | {"nodes": 2, "tags": ("labelled", "split")}, timeout=240)
 def labelled_survivor_is_forced_in_a_change(lab: Lab) -> None:
     """Node 1 has also lost its saved records. `up --force` ends the wait, and warns only if it has forced something."""
     mirror, node = create_with_fencing(lab), lab[1]
@@ -601,7 +601,7 @@ def labelled_survivor_is_forced_in_a_change(lab: Lab) -> None:
     mirror.verify(node)
 
 
-@scenario(**NEEDS | {"nodes": 2}, timeout=240)
+@scenario(**NEEDS | {"nodes": 2, "tags": ("labelled", "split")}, timeout=240)
 def labelled_survivor_loses_its_records_in_a_suspend(lab: Lab) -> None:
     """Its daemon dies before it has answered the suspend. The next one takes the disks from the label, and ends the change."""
     mirror, node = create_with_fencing(lab), lab[1]

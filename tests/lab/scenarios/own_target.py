@@ -5,7 +5,7 @@ import time
 from typing import Iterator, Sequence
 
 from lablib.cluster import Lab
-from lablib.clustered import SECTORS_PER_MB
+from lablib.clustered import SECTORS_PER_MB, wait_until
 from lablib.labelled import DATA_OFFSET, MB, LabelledMirror, connect_all, must, spoil_block
 from lablib.legs import LEGS, SOON, start_daemon, start_daemons_anew, wait_degraded
 from lablib.load import await_more_writes, start_loads, stop_loads
@@ -18,6 +18,7 @@ NEEDS = {"nodes": 3, "disks": dict.fromkeys(LEGS, "64M"), "modules": ("dm_zero",
          "tags": ("labelled", "module", "own-target")}
 WRITES = 300
 LATE_MS = 200
+DISK_TIMEOUT_S = 8
 
 
 @contextlib.contextmanager
@@ -33,8 +34,8 @@ def target_loaded(lab: Lab, nodes: Sequence[Node]) -> Iterator[None]:
     lab.each(lambda node: node.load_modules())
 
 
-def create(lab: Lab, *options: str) -> LabelledMirror:
-    start_daemons_anew(lab, options=SOON)
+def create(lab: Lab, *options: str, daemon_options: str = SOON) -> LabelledMirror:
+    start_daemons_anew(lab, options=daemon_options)
     connect_all(lab)
     mirror = LabelledMirror(lab).create(*options)
     mirror.wait_complete()
@@ -163,6 +164,59 @@ def own_target_holds_writes_while_all_legs_fail(lab: Lab) -> None:
         for leg in LEGS:
             node.dm_undelay(f"d{leg}", leg, SECTORS_PER_MB)
         await_more_writes(loads, WRITES)
+        stop_loads(loads)
+        end(mirror)
+
+
+def count_suspends(node: Node) -> int:
+    return node.clogd_log().count("active on this node")
+
+
+@scenario(**NEEDS)
+def own_target_drops_a_leg_in_place(lab: Lab) -> None:
+    """No node suspends the mirror for that, and a daemon that starts later takes the table as it is."""
+    with target_loaded(lab, lab.nodes):
+        mirror = create(lab)
+        loads = start_loads(lab.nodes, mirror.path)
+        await_more_writes(loads, WRITES)
+        suspends = lab.each(count_suspends)
+        lab[1].dm_fail("dleg0")
+        wait_until(lambda: all(len(node.mirror_status("data").devices) == 1 for node in lab.nodes), "one leg")
+        await_more_writes(loads, WRITES)
+        assert lab.each(count_suspends) == suspends
+        lab[2].kill_clogd()
+        start_daemon(lab[2], options=SOON)
+        await_more_writes(loads, WRITES)
+        lab[1].dm_undelay("dleg0", "leg0", SECTORS_PER_MB)
+        mirror.wait_complete()
+        stop_loads(loads)
+        end(mirror)
+
+
+@scenario(**NEEDS)
+def own_target_leaves_a_hanging_leg_behind(lab: Lab) -> None:
+    """No program can end the I/O of a suspended device. Writes continue after disk-timeout, and the leg returns when it answers."""
+    with target_loaded(lab, lab.nodes):
+        options = f"{SOON} --disk-timeout {DISK_TIMEOUT_S}s"
+        mirror = create(lab, daemon_options=options)
+        loads = start_loads(lab.nodes, mirror.path)
+        for nodes in (lab.nodes, [lab[2]]):
+            await_more_writes(loads, WRITES)
+            for node in nodes:
+                node.dm_suspend("dleg1", flush=False)
+            began = time.monotonic()
+            time.sleep(1)
+            await_more_writes(loads, 10)
+            lab.note(f"writes have waited for {time.monotonic() - began:.1f} s")
+            wait_until(lambda: "writes continue" in (mirror.status(lab[3])["reason"] or ""), "the status says so")
+            assert "writes wait" not in lab[3].clogctl("status", "data")
+            lab[2].kill_clogd()
+            start_daemon(lab[2], options=options)
+            time.sleep(DISK_TIMEOUT_S * 2)
+            await_more_writes(loads, WRITES)
+            for node in nodes:
+                node.dm_resume("dleg1")
+            mirror.wait_complete()
         stop_loads(loads)
         end(mirror)
 

@@ -205,7 +205,8 @@ static bool is_served(const struct daemon *daemon, struct mirror *mirror, uint64
 	if (!mirror->world->settings.replaces_legs)
 		return !served.is_refused;
 	/* The daemon gives all tools the administrator's number. */
-	mirror->legs.devices_id = daemon->node->kernel->devices[mirror->index]->live->devices_id;
+	mirror->legs.devices_id =
+		mirror_set_written_id(daemon->node->kernel->devices[mirror->index]->live);
 	/* Of a table whose RESUME it has not heard it says what is true of the others' legs. */
 	return served.is_attached;
 }

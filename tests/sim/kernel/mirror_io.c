@@ -64,6 +64,12 @@ static void count_write(struct mirror_set *set, uint32_t region, int change)
 	exposure_write(set, region);
 }
 
+void mirror_set_count_write(struct mirror_set *set, const struct bio *bio, int change)
+{
+	if (!bio->is_flush && change)
+		count_write(set, bio->region, change);
+}
+
 void mirror_set_hold(struct mirror_set *set, struct bio *bio)
 {
 	if (!set->suspending) {
@@ -95,16 +101,11 @@ static void write_done(void *context, uint32_t leg, int error, uint32_t value)
 	bool should_wake;
 
 	(void)value;
-	if (!bio->is_flush)
-		count_write(set, bio->region, -1);
+	mirror_set_count_write(set, bio, -1);
 	if (error)
 		bio->error_legs |= 1U << mirror_set_loaded_index(set, leg);
 	if (--bio->outstanding)
 		return;
-	if (set->own) {
-		own_target_write_ended(set->own, bio);
-		return;
-	}
 	if (!bio->error_legs) {
 		mapped_device_end_io(bio);
 		return;
@@ -119,23 +120,29 @@ static void write_done(void *context, uint32_t leg, int error, uint32_t value)
 		mirror_set_wake(set);
 }
 
-void mirror_set_write_all(struct mirror_set *set, struct bio *bio, uint32_t legs)
+void mirror_set_write_legs(struct mirror_set *set, struct bio *bio, uint32_t legs, leg_done done,
+			   void *context)
 {
 	if (!bio->is_flush)
 		check_write_begins(set->log);
-	bio->outstanding = (uint32_t)__builtin_popcount(legs);
 	bio->error_legs = 0;
 	for (; legs; legs &= legs - 1) {
 		uint32_t i = (uint32_t)__builtin_ctz(legs);
 
 		if (bio->is_flush) {
 			legs_flush(&set->mirror->legs, set->kernel->node, set->loaded[i].device,
-				   write_done, bio);
+				   done, context);
 			continue;
 		}
 		count_write(set, bio->region, 1);
-		write_leg(set, i, bio->block, bio->value, write_done, bio);
+		write_leg(set, i, bio->block, bio->value, done, context);
 	}
+}
+
+void mirror_set_write_all(struct mirror_set *set, struct bio *bio)
+{
+	bio->outstanding = set->leg_count;
+	mirror_set_write_legs(set, bio, (1U << set->leg_count) - 1, write_done, bio);
 }
 
 static void write_default_done(void *context, uint32_t leg, int error, uint32_t value)

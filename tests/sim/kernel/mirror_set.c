@@ -228,8 +228,7 @@ static void do_writes(struct mirror_set *set, struct list *writes)
 		wake_itself(set, has_failures);
 	}
 	for (struct list *at = list_pop(&sync); at; at = list_pop(&sync))
-		mirror_set_write_all(set, list_entry(at, struct bio, list),
-				     (1U << set->leg_count) - 1);
+		mirror_set_write_all(set, list_entry(at, struct bio, list));
 	for (struct list *at = list_pop(&recover); at; at = list_pop(&recover)) {
 		region_hash_delay(&set->hash, list_entry(at, struct bio, list));
 		COUNT(set->kernel->world, DELAYED);

@@ -25,6 +25,7 @@ struct mirror_set {
 	uint32_t region_count;
 	uint32_t leg_count;
 	uint32_t devices_id;
+	uint32_t dropped_id; /* of the legs that the own target has kept, if it has dropped any */
 	const struct definition
 		*definition;              /* of the administrator's table that it was made from */
 	const struct legs_layout *layout; /* of the table; NULL: the administrator's legs */
@@ -111,7 +112,11 @@ uint32_t mirror_set_loaded_index(const struct mirror_set *set, uint32_t disk);
 void mirror_set_copy(struct mirror_set *set, uint32_t region, uint32_t source, uint32_t legs,
 		     void (*done)(void *context, uint32_t failed_legs), void *context);
 void mirror_set_recover(struct mirror_set *set, struct region *region);
-void mirror_set_write_all(struct mirror_set *set, struct bio *bio, uint32_t legs);
+/* `done` is called for each of these legs, and has to count the end of that write. */
+void mirror_set_write_legs(struct mirror_set *set, struct bio *bio, uint32_t legs, leg_done done,
+			   void *context);
+void mirror_set_count_write(struct mirror_set *set, const struct bio *bio, int change);
+void mirror_set_write_all(struct mirror_set *set, struct bio *bio);
 void mirror_set_write_default(struct mirror_set *set, struct bio *bio);
 void mirror_set_read(struct mirror_set *set, struct bio *bio, uint32_t index);
 /* Past the mirror, to the first leg. */
@@ -120,5 +125,11 @@ void mirror_set_read_first(struct mirror_set *set, struct bio *bio);
 uint32_t mirror_set_choose(const struct mirror_set *set);
 bool mirror_set_any_valid(const struct mirror_set *set);
 void mirror_set_hold(struct mirror_set *set, struct bio *bio);
+
+/* The number of the legs that get its writes. The table may still show the number before. */
+static inline uint32_t mirror_set_written_id(const struct mirror_set *set)
+{
+	return set->dropped_id ? set->dropped_id : set->devices_id;
+}
 
 #endif

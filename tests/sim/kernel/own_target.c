@@ -28,6 +28,8 @@ struct own_target {
 	struct mirror_set *set;
 	bool is_locked, is_destroyed;
 	uint32_t under_way[2];
+	struct list transfers;
+	uint32_t reads[TARGET_LEGS_MAX]; /* under way */
 	struct job jobs[TARGET_JOBS];
 	struct waitlist signal;
 	uint64_t answered_us; /* when the daemon's last answer came */
@@ -118,6 +120,12 @@ void host_wait(struct target *target, bool (*is_over)(struct target *target))
 		waitlist_wait(&own_of(target)->signal, FIBER_FOREVER);
 }
 
+void host_sleep(struct target *target, unsigned int ms)
+{
+	(void)unlocked_set(target);
+	fiber_sleep_us(ms * US_PER_MS);
+}
+
 static bool runs_no_job(struct target *target)
 {
 	for (int kind = 0; kind < TARGET_JOBS; kind++)
@@ -178,10 +186,74 @@ void host_show_legs(struct target *target, unsigned int legs, uint32_t devices_i
 	in_place_helper_show(unlocked_set(target), legs, devices_id);
 }
 
-void host_write(struct target *target, struct target_io *io, unsigned int legs)
+/* As in module/target/linux/transfers.c. */
+struct transfer {
+	struct list link;
+	struct own_target *own;
+	struct bio *bio; /* NULL: the write has ended without the remaining legs */
+	uint32_t legs;   /* that have yet to answer */
+};
+
+/* The checks do not count a write that is left behind: it goes to no leg in use. */
+static void end_if_over(struct transfer *transfer)
+{
+	struct target *target = &transfer->own->target;
+	struct bio *bio = transfer->bio;
+
+	if (!bio || transfer->legs & target->legs)
+		return;
+	transfer->bio = NULL;
+	if (transfer->legs)
+		COUNT(bio->set->kernel->world, WRITES_LEFT);
+	mirror_set_count_write(bio->set, bio, -__builtin_popcount(transfer->legs));
+	target_write_ended(target, &bio->target_io, bio->error_legs);
+}
+
+static void leg_written(void *context, uint32_t leg, int error, uint32_t value)
+{
+	struct transfer *transfer = context;
+	struct mirror_set *set = transfer->own->set;
+	const uint32_t bit = 1U << mirror_set_loaded_index(set, leg);
+
+	(void)value;
+	transfer->legs &= ~bit;
+	if (transfer->bio) {
+		mirror_set_count_write(set, transfer->bio, -1);
+		transfer->bio->error_legs |= error ? bit : 0;
+	}
+	end_if_over(transfer);
+	if (transfer->legs)
+		return;
+	list_remove(&transfer->link);
+	arena_return(&set->kernel->world->arena, transfer, sizeof(*transfer));
+}
+
+#define FOR_EACH_TRANSFER(own, at) \
+	for (struct list *at = (own)->transfers.next; at != &(own)->transfers; at = at->next)
+
+void host_leave_writes(struct target *target)
+{
+	in_place_helper_dropped(unlocked_set(target), target->legs);
+	FOR_EACH_TRANSFER(own_of(target), at)
+		end_if_over(list_entry(at, struct transfer, link));
+}
+
+bool host_uses_legs(struct target *target, unsigned int legs)
+{
+	uint32_t used = 0;
+
+	FOR_EACH_TRANSFER(own_of(target), at)
+		used |= list_entry(at, struct transfer, link)->legs;
+	for (unsigned int leg = 0; leg < target->leg_count; leg++)
+		used |= own_of(target)->reads[leg] ? 1U << leg : 0;
+	return used & legs;
+}
+
+void host_write(struct target *target, struct target_io *io)
 {
 	struct mirror_set *set = unlocked_set(target);
 	struct bio *bio = bio_of(io);
+	struct transfer *transfer = arena_new(&set->kernel->world->arena, sizeof(*transfer));
 
 	if (!bio->is_flush && !set->log->promised[bio->region])
 		check_fail(set->kernel->world, "node %u writes region %u without a mark",
@@ -190,7 +262,9 @@ void host_write(struct target *target, struct target_io *io, unsigned int legs)
 		set->kernel->world->clock.now_us > own_of(target)->answered_us + US_PER_MS;
 	if (!bio->is_flush && set->log->is_unasked)
 		COUNT(set->kernel->world, KEPT_MARKS);
-	mirror_set_write_all(set, bio, legs);
+	*transfer = (struct transfer){.own = own_of(target), .bio = bio, .legs = target->legs};
+	list_append(&own_of(target)->transfers, &transfer->link);
+	mirror_set_write_legs(set, bio, target->legs, leg_written, transfer);
 }
 
 static void read_done(void *context, uint32_t leg, int error, uint32_t value)
@@ -200,6 +274,7 @@ static void read_done(void *context, uint32_t leg, int error, uint32_t value)
 
 	bio->value = value;
 	bio->leg = leg;
+	own_of(target)->reads[bio->target_io.leg]--;
 	if (target_read_ended(target, &bio->target_io, !error))
 		host_end(target, &bio->target_io, HOST_SUCCESS);
 	else
@@ -210,6 +285,7 @@ void host_read(struct target *target, struct target_io *io)
 {
 	struct mirror_set *set = unlocked_set(target);
 
+	own_of(target)->reads[io->leg]++;
 	legs_read(&set->mirror->legs, set->kernel->node, set->loaded[io->leg].device,
 		  bio_of(io)->block, read_done, bio_of(io));
 }
@@ -325,6 +401,7 @@ struct own_target *own_target_new(struct mirror_set *set)
 	struct own_target *own = arena_new(&world->arena, sizeof(*own));
 
 	own->set = set;
+	list_init(&own->transfers);
 	target_init(&own->target, set->leg_count, set->region_count,
 		    set->mirror->settings.region_size_sectors);
 	if (world->settings.extent_regions)
@@ -357,11 +434,6 @@ void own_target_map(struct own_target *own, struct bio *bio)
 		host_read(&own->target, &bio->target_io);
 }
 
-void own_target_write_ended(struct own_target *own, struct bio *bio)
-{
-	target_write_ended(&own->target, &bio->target_io, bio->error_legs);
-}
-
 void own_target_presuspend(struct own_target *own)
 {
 	target_begin_suspend(&own->target);
@@ -370,6 +442,9 @@ void own_target_presuspend(struct own_target *own)
 
 void own_target_postsuspend(struct own_target *own)
 {
+	if (!list_is_empty(&own->transfers))
+		check_fail(own->set->kernel->world, "node %u is suspended, and still writes a leg",
+			   own->set->kernel->node->id);
 	/* Nothing can be written any more, and the jobs may take long to end. */
 	memset(own->set->log->promised, 0, sizeof(own->set->log->promised));
 	target_end_suspend(&own->target);

@@ -15,8 +15,6 @@ struct own_target;
 struct own_target *own_target_new(struct mirror_set *set);
 void own_target_destroy(struct own_target *own);
 void own_target_map(struct own_target *own, struct bio *bio);
-/* All legs have answered. */
-void own_target_write_ended(struct own_target *own, struct bio *bio);
 void own_target_presuspend(struct own_target *own);
 void own_target_postsuspend(struct own_target *own);
 /* Returns the answer to the RESUME. */

@@ -493,6 +493,8 @@ static void leg_hangs(struct world *world)
 				 ? world->all_nodes
 				 : NODE_BIT(faults_any_node(world)->id);
 
+	mirror->legs.hangs_in_driver =
+		world->settings.own_target_nodes && random_chance(&world->random_fault, 500);
 	hang_watch_cut_paths(mirror, nodes, any_leg(world, mirror));
 	clock_after(&world->clock, faults_between_ms(world, 1000, 60000), path_is_good_again,
 		    &mirror->legs, 0);

@@ -8,6 +8,8 @@
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
 #include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/admin.h"
+#include "tests/sim/users/hang_watch.h"
 #include "tests/sim/world.h"
 
 #define NODES          3
@@ -308,6 +310,7 @@ static void tell_drop_beside_kernels_mirror(struct world *world)
 	write = story_start_write(world, 1, REGION(5));
 	story_wait(write, 10000);
 	story_expect_read_back(write, 3, 10000);
+	story_run_ms(world, 1000);
 	story_expect(world, has_dropped(world, 1) && has_dropped(world, 2),
 		     "the targets need no table");
 	run_converge(world);
@@ -347,6 +350,85 @@ static void tell_second_leg_fails_in_drop(struct world *world)
 	legs->broken[1][2] = false;
 	story_wait(write, 30000);
 	story_run_ms(world, 20000);
+	run_converge(world);
+}
+
+/* The write has its mark when the second leg begins to hang on these nodes. */
+static struct story_io *write_to_hanging_leg(struct world *world, uint32_t nodes)
+{
+	story_write(world, 2, REGION(5));
+	hang_watch_cut_paths(world->mirrors[0], nodes, 1);
+	return story_start_write(world, 2, REGION(5));
+}
+
+static void tell_leg_hangs_in_driver(struct world *world)
+{
+	struct story_io *marked, *unmarked;
+
+	start_quiet(world);
+	story_legs(world)->hangs_in_driver = true;
+	marked = write_to_hanging_leg(world, world->all_nodes);
+	unmarked = story_start_write(world, 3, REGION(9));
+	story_run_ms(world, 19900);
+	story_expect(world, !marked->is_over && !unmarked->is_over,
+		     "the leg gets the whole disk-timeout");
+	story_run_ms(world, 2100);
+	story_expect(world,
+		     marked->is_over && unmarked->is_over && !marked->status && !unmarked->status,
+		     "the writes are complete two seconds later");
+	story_run_ms(world, 30000);
+	story_expect_writes(world);
+	node_kill_daemon(world->nodes[2]);
+	story_run_ms(world, 1000);
+	node_start_daemon(world->nodes[2]);
+	story_run_ms(world, 30000);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+/* Node 2 would not have given the leg up yet. */
+static void tell_dropped_leg_is_released(struct world *world)
+{
+	struct story_io *write;
+
+	start_quiet(world);
+	write = write_to_hanging_leg(world, NODE_BIT(2));
+	story_legs(world)->broken[1][1] = true;
+	story_write(world, 1, REGION(9));
+	story_wait(write, 1000);
+	story_run_ms(world, 5000);
+	story_expect(world, world->counts.of[COUNT_RELEASES] && has_dropped(world, 2),
+		     "multipath lets the I/O fail that was left behind");
+	run_converge(world);
+}
+
+static void tell_suspend_awaits_left_write(struct world *world)
+{
+	start_quiet(world);
+	story_legs(world)->hangs_in_driver = true;
+	(void)write_to_hanging_leg(world, NODE_BIT(2));
+	story_run_ms(world, 25000);
+	admin_cycle(world->nodes[2], 0, true);
+	story_run_ms(world, 5000);
+	story_expect_writes(world);
+	run_converge(world);
+}
+
+static void tell_suspend_awaits_left_log_write(struct world *world)
+{
+	struct story_io *write;
+	uint32_t writer;
+
+	start_quiet(world);
+	writer = story_log_writer(world);
+	story_legs(world)->hangs_in_driver = true;
+	hang_watch_cut_paths(world->mirrors[0], NODE_BIT(writer), 1);
+	story_wait(story_start_write(world, writer % NODES + 1, REGION(9)), 25000);
+	admin_cycle(world->nodes[writer], 0, true);
+	story_run_ms(world, 1000);
+	write = story_start_write(world, writer, REGION(12));
+	story_run_ms(world, 20000);
+	story_expect(world, !write->is_over, "the suspend waits for the leg");
 	run_converge(world);
 }
 
@@ -410,6 +492,10 @@ const struct story target_stories[] = {
 	STORY(drop_is_in_the_labels, "so the mirror starts without any node's files", with_target),
 	STORY(second_leg_fails_in_drop, "a write that it has missed is not complete",
 	      with_three_legs),
+	STORY(leg_hangs_in_driver, "writes continue after disk-timeout", with_target),
+	STORY(dropped_leg_is_released, "no I/O stays in its multipath device", with_target),
+	STORY(suspend_awaits_left_write, "so that cannot land on a leg that is back", with_target),
+	STORY(suspend_awaits_left_log_write, "nor can an old part of the log", with_target),
 };
 
 const size_t target_story_count = sizeof(target_stories) / sizeof(target_stories[0]);

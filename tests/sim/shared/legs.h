@@ -72,6 +72,7 @@ struct legs {
 	bool instead_reads_the_same; /* reads of such a volume return the disk's data, not garbage */
 	/* Multipath queues the I/O while the path is broken, but not while a daemon has released it. */
 	bool queues[NODES_MAX + 1][LEG_DEVICES];
+	bool hangs_in_driver; /* instead of multipath, so no daemon can release the I/O */
 	uint64_t released_until_us[NODES_MAX + 1][LEG_DEVICES];
 };
 

@@ -72,17 +72,19 @@ static void add_disk(struct findings *findings, const struct mirror_set *set, ui
 	enum hang_answer answer =
 		san_works(&mirror->san, node, disk) ? HANG_DISK_ANSWERS : HANG_DISK_FAILS;
 
-	if (legs_hold_io(&mirror->legs, node, disk)) {
+	if (legs_hold_io(&mirror->legs, node, disk))
 		answer = HANG_DISK_HANGS;
+	if (answer == HANG_DISK_HANGS && !mirror->legs.hangs_in_driver) {
 		survey->uses[survey->use_count++] = (struct hang_use){
 			.mirror = survey->mirror_count,
 			.disk = found->disk_count,
 			.queue = (size_t)mirror->index * LEG_DEVICES + san_host_of(disk)};
 	}
-	found->disks[found->disk_count++] = (struct hang_disk){.place = place,
-							       .answer = answer,
-							       .cause = HANG_IN_MULTIPATH,
-							       .had_errors = had_errors};
+	found->disks[found->disk_count++] = (struct hang_disk){
+		.place = place,
+		.answer = answer,
+		.cause = mirror->legs.hangs_in_driver ? HANG_IN_DRIVER : HANG_IN_MULTIPATH,
+		.had_errors = had_errors};
 }
 
 static void add_mirror(struct findings *findings, const struct mapped_device *device)
@@ -90,7 +92,7 @@ static void add_mirror(struct findings *findings, const struct mapped_device *de
 	struct hang_survey *survey = &findings->survey;
 	struct hang_mirror *found = &survey->mirrors[survey->mirror_count];
 	const struct mirror_set *set = device->live;
-	size_t uses = survey->use_count;
+	bool hangs = false;
 
 	*found = (struct hang_mirror){.table_id = set->devices_id,
 				      .reads_one_leg = mapped_device_has_read_device(device)
@@ -111,7 +113,9 @@ static void add_mirror(struct findings *findings, const struct mapped_device *de
 	if (set->mirror->log_disk && !mirror_set_has_log_in_memory(set))
 		add_disk(findings, set, set->definition->disks[LEGS_LOG_PLACE], LEGS_LOG_PLACE,
 			 false);
-	survey->mirror_count += survey->use_count > uses;
+	for (size_t i = 0; i < found->disk_count; i++)
+		hangs = hangs || found->disks[i].answer == HANG_DISK_HANGS;
+	survey->mirror_count += hangs;
 }
 
 static bool is_releasing(const struct node *node)

@@ -69,21 +69,29 @@ void in_place_helper_follow(struct daemon *daemon)
 	}
 }
 
-void in_place_helper_show(struct mirror_set *set, uint32_t legs, uint32_t devices_id)
+void in_place_helper_dropped(struct mirror_set *set, uint32_t legs)
 {
-	const struct offered_layout *offered = find_offered(set->mirror, devices_id);
 	struct legs *all = &set->mirror->legs;
+	const struct offered_layout *offered = find_offered(set->mirror, all->used->devices_id);
 
 	COUNT(set->kernel->world, DROPS_IN_PLACE);
-	TRACE(set->kernel->world, set->kernel->node->id,
-	      "the target has dropped legs, and shows %u", devices_id);
-	mirror_set_show(set, legs, &offered->entry.layout);
-	if (all->used->devices_id != devices_id)
+	TRACE(set->kernel->world, set->kernel->node->id, "the target has dropped legs");
+	/* Other legs were agreed since. */
+	if (!offered || offered->entry.layout.count != __builtin_popcount(legs))
 		return;
-	all->changes += !all->accepted || all->accepted->devices_id != devices_id;
+	set->dropped_id = all->used->devices_id;
+	all->changes += !all->accepted || all->accepted->devices_id != all->used->devices_id;
 	all->accepted = offered->disks;
 	all->accepted_id = offered->entry.configured_id;
-	check_first_legs(set->mirror);
+}
+
+void in_place_helper_show(struct mirror_set *set, uint32_t legs, uint32_t devices_id)
+{
+	TRACE(set->kernel->world, set->kernel->node->id, "the table shows legs %u", devices_id);
+	set->dropped_id = 0;
+	mirror_set_show(set, legs, &find_offered(set->mirror, devices_id)->entry.layout);
+	if (set->mirror->legs.used->devices_id == devices_id)
+		check_first_legs(set->mirror);
 }
 
 /* --- ports --- */

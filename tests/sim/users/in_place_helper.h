@@ -14,5 +14,7 @@ void in_place_helper_add_ports(struct engine_ports *ports);
 void in_place_helper_follow(struct daemon *daemon);
 /* As host_show_legs(). */
 void in_place_helper_show(struct mirror_set *set, uint32_t legs, uint32_t devices_id);
+/* The target now writes only these legs, although its table may still show others. */
+void in_place_helper_dropped(struct mirror_set *set, uint32_t legs);
 
 #endif

@@ -10,7 +10,9 @@
 #include "cluster/engine/hangs/survey.h"
 #include "common/memory.h"
 #include "common/uuidmap.h"
+#include "daemons/clogd/devices/hang_watch.h"
 #include "daemons/clogd/devices/helper_answer.h"
+#include "daemons/clogd/devices/io_stalls.h"
 #include "daemons/clogd/helper/probe/hang_probe.h"
 #include "daemons/clogd/helper/probe/multipath.h"
 #include "daemons/clogd/helper/stack/device_actions.h"
@@ -195,6 +197,15 @@ static enum hang_answer answer_of(const struct device *disk)
 	return disk->probe->result.works ? HANG_DISK_ANSWERS : HANG_DISK_FAILS;
 }
 
+/* The survey begins when a stall has lasted for a while, and then waits for its probes. */
+static uint32_t find_waited_ms(const struct mirror *mirror, const struct device *disk)
+{
+	if (disk->is_held)
+		return mirror->device->is_stalled ? HANG_PROBE_MS : 0;
+	return (disk->is_stalled ? IO_STALLS_INTERVALS * HANG_WATCH_TICK_MS : 0) +
+	       (disk->probe->result.has_ended ? 0 : HANG_PROBE_MS);
+}
+
 static void tell(struct helper_hang hang, const char *device)
 {
 	(void)snprintf(hang.device, sizeof(hang.device), "%s", device);
@@ -256,8 +267,7 @@ static void tell_mirror(struct survey *survey, const struct mirror *mirror)
 			.place = i < mirror->leg_count ? HANG_PLACE_UNKNOWN : LEGS_LOG_PLACE,
 			.answer = answer_of(disk),
 			.cause = find_cause(survey, disk),
-			.waited_ms =
-				!disk->is_held || mirror->device->is_stalled ? HANG_PROBE_MS : 0,
+			.waited_ms = find_waited_ms(mirror, disk),
 			.had_errors = status && status->result.legs_with_errors & (1U << i),
 		};
 		tell(hang, disk->number);
