@@ -78,10 +78,22 @@ static void legs_without_a_cache_are_not_flushed(void **state)
 	harness_end(harness);
 }
 
+static void port_wake_target(void *context, const char *uuid)
+{
+	(void)context, (void)uuid;
+}
+
+static void add_target(struct engine_ports *ports)
+{
+	harness_add_caches(ports);
+	ports->wake_target = port_wake_target;
+}
+
 /* No new table tells the daemon when such a leg gets a cache. */
 static void legs_of_the_own_target_are_flushed_each_time(void **state)
 {
-	struct harness *harness = with_caches(DISK " nosync labelled own_target");
+	struct harness *harness =
+		harness_new_active_with(2, LUID, DISK " nosync labelled own_target", add_target);
 
 	(void)state;
 	harness_mark_flush(harness, 1, LUID, 5);

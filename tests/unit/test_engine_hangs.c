@@ -296,6 +296,21 @@ static void a_disk_whose_io_cannot_be_ended_is_dropped_only_while_idle(void **st
 	assert_true(lab.drops);
 }
 
+static void the_timeout_does_not_wait_for_the_next_survey(void **state)
+{
+	const char *reports = harness_node(lab.harness, 1)->reports;
+
+	(void)state;
+	set(1, HANG_DISK_HANGS);
+	lab.mirrors[0].disks[1].cause = HANG_IN_ISCSI;
+	lab.mirrors[0].is_stalled = false;
+	wait_s(TIMEOUT_S - 3);
+	harness_advance(lab.harness, 2900);
+	assert_null(strstr(reports, "giving up"));
+	harness_advance(lab.harness, 200);
+	assert_non_null(strstr(reports, "giving up"));
+}
+
 static void a_leg_that_is_taken_out_is_given_up_at_once(void **state)
 {
 	(void)state;
@@ -398,6 +413,7 @@ int main(void)
 		TEST(mirrors_of_lvm_are_only_reported),
 		TEST(nothing_is_given_up_without_quorum),
 		TEST(a_disk_whose_io_cannot_be_ended_is_dropped_only_while_idle),
+		TEST(the_timeout_does_not_wait_for_the_next_survey),
 		TEST(a_leg_that_is_taken_out_is_given_up_at_once),
 		cmocka_unit_test_teardown(nothing_is_given_up_if_the_timeout_is_off, end),
 		TEST(a_new_daemon_learns_of_a_hang_and_that_of_a_dead_one_is_forgotten),

@@ -184,7 +184,7 @@ bool legs_are_partly_used(const struct engine *engine, const struct regionlog *s
 /* The record's entry, or that of a new mirror. It has no leg if the disks are not known, or are not those of the entry. */
 struct legs_entry legs_known_entry(const struct engine *engine, const char *uuid);
 
-/* --- quick looks: legs_quick.c --- */
+/* --- quick looks: legs_quick.c and legs_views.c --- */
 
 /* As legs_had_error(), and writes wait until the leg is dropped. */
 void legs_write_failed(struct engine *engine, const char *uuid);

@@ -77,6 +77,10 @@ bool legs_take_turn(struct engine *engine, const char *uuid);
 /* --- legs_quick.c --- */
 /* The server waits for this node's view. `has_failed`: a write of this node has failed. */
 void legs_want_quick_look(struct engine *engine, struct legs_watch *watch, bool has_failed);
+/* The helper's last look can supply the rest of a view. */
+bool legs_may_look_quickly(const struct engine *engine, const struct legs_watch *watch);
+/* If it was not conclusive, the helper looks at once. */
+void legs_quick_look_ended(struct engine *engine, struct legs_watch *watch, bool was_conclusive);
 
 /* --- legs_views.c --- */
 /* Tells all nodes which disks fail here, under the table with that number and so many legs and spares. */

@@ -8,7 +8,6 @@
  */
 #include "cluster/engine/legs/legs.h"
 #include "cluster/engine/legs/legs_internal.h"
-#include "cluster/engine/legs/legs_silent.h"
 #include "cluster/engine/node/mirror.h"
 #include "cluster/engine/node/node.h"
 
@@ -43,8 +42,7 @@ bool legs_are_any_hurried(const struct engine *engine)
 	return engine->legs && engine->now_ms < engine->legs->hurry_until_ms;
 }
 
-/* The rest of the view is taken from the helper's last look. */
-static bool may_look_quickly(const struct engine *engine, const struct legs_watch *watch)
+bool legs_may_look_quickly(const struct engine *engine, const struct legs_watch *watch)
 {
 	const struct instance *table = legs_active_table(engine, watch->uuid);
 
@@ -58,7 +56,7 @@ static bool may_look_quickly(const struct engine *engine, const struct legs_watc
 void legs_want_quick_look(struct engine *engine, struct legs_watch *watch, bool has_failed)
 {
 	legs_look_at(engine, watch, engine->now_ms);
-	if (!may_look_quickly(engine, watch))
+	if (!legs_may_look_quickly(engine, watch))
 		return;
 	watch->quick.is_wanted = engine->legs->wants_quick_looks = true;
 	watch->quick.has_failed |= has_failed;
@@ -81,44 +79,18 @@ struct locallog *legs_next_quick_look(struct engine *engine, size_t *cursor)
 		if (!watch || !watch->quick.is_wanted)
 			continue;
 		watch->quick.is_wanted = false;
-		if (may_look_quickly(engine, watch))
+		if (legs_may_look_quickly(engine, watch))
 			return locallog_find(engine, watch->uuid);
 	}
 	engine->legs->wants_quick_looks = false;
 	return NULL;
 }
 
-static bool is_conclusive(const struct engine *engine, const struct legs_watch *watch,
-			  uint16_t working, uint16_t unreadable)
+void legs_quick_look_ended(struct engine *engine, struct legs_watch *watch, bool was_conclusive)
 {
-	return (unreadable || !watch->quick.has_failed) &&
-	       working & legs_complete_places(engine, watch->uuid) & ~watch->look.sent &&
-	       !legs_suspects(engine, watch->uuid) &&
-	       engine->ports.can_save(engine->ports.context, watch->uuid);
-}
-
-void legs_quickly_seen(struct engine *engine, const char *uuid, uint16_t working)
-{
-	struct legs_watch *watch = legs_need_watch(engine, uuid);
-	/* Legs that hang were not read. */
-	const uint16_t unknown =
-		legs_hanging(engine, watch) & (uint16_t) ~(watch->hangs.here | watch->given_up);
-	const uint16_t unreadable = legs_in_use(engine, watch) & (uint16_t) ~(working | unknown);
-	const struct legs_entry entry = legs_known_entry(engine, uuid);
-	const struct legs_sight sight = {.table_id = entry.layout.devices_id,
-					 .configured = entry.configured,
-					 .spares = entry.spares};
-
-	/* The other nodes were quicker. */
-	if (legs_table_is_outdated(engine, uuid))
-		return;
-	if (may_look_quickly(engine, watch) && is_conclusive(engine, watch, working, unreadable)) {
-		watch->look.failing |= unreadable;
-		if (watch->look.must_report || unreadable & ~watch->look.sent)
-			legs_send_view(engine, watch, &sight, watch->look.sent | unreadable);
-	} else {
-		watch->quick.hurried_ms = 0;
-		legs_wake(engine);
-	}
 	watch->quick.has_failed = false;
+	if (was_conclusive)
+		return;
+	watch->quick.hurried_ms = 0;
+	legs_wake(engine);
 }

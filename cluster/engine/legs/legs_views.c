@@ -218,6 +218,40 @@ void legs_seen(struct engine *engine, const char *uuid, int result, const struct
 	legs_wake(engine);
 }
 
+static bool is_conclusive(const struct engine *engine, const struct legs_watch *watch,
+			  uint16_t working, uint16_t unreadable)
+{
+	return legs_may_look_quickly(engine, watch) && (unreadable || !watch->quick.has_failed) &&
+	       working & legs_complete_places(engine, watch->uuid) & ~watch->look.sent &&
+	       !legs_suspects(engine, watch->uuid) &&
+	       engine->ports.can_save(engine->ports.context, watch->uuid);
+}
+
+void legs_quickly_seen(struct engine *engine, const char *uuid, uint16_t working)
+{
+	struct legs_watch *watch = legs_need_watch(engine, uuid);
+	/* Legs that hang were not read. */
+	const uint16_t unknown =
+		legs_hanging(engine, watch) & (uint16_t) ~(watch->hangs.here | watch->given_up);
+	const uint16_t unreadable = legs_in_use(engine, watch) & (uint16_t) ~(working | unknown);
+	const struct legs_entry entry = legs_known_entry(engine, uuid);
+	const struct legs_sight sight = {.table_id = entry.layout.devices_id,
+					 .configured = entry.configured,
+					 .spares = entry.spares};
+
+	/* The other nodes were quicker. */
+	if (legs_table_is_outdated(engine, uuid))
+		return;
+	if (!is_conclusive(engine, watch, working, unreadable)) {
+		legs_quick_look_ended(engine, watch, false);
+		return;
+	}
+	watch->look.failing |= unreadable;
+	if (watch->look.must_report || unreadable & ~watch->look.sent)
+		legs_send_view(engine, watch, &sight, watch->look.sent | unreadable);
+	legs_quick_look_ended(engine, watch, true);
+}
+
 void legs_follow_looks(struct engine *engine, struct legs_watch *watch)
 {
 	const struct mirror_record *record = legs_find_record(engine, watch->uuid);
