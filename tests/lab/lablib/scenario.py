@@ -19,7 +19,7 @@ from .host.san import San
 DEFAULT_NODES = 3
 # --full adds all scenarios but those with one of these tags. Benchmarks promise nothing. The others need QEMU or a kernel's
 # sources, and scripts/check-release has steps for them.
-ONLY_IF_NAMED = frozenset(("bench", "machines", "module"))
+ONLY_IF_NAMED = frozenset(("bench", "checked", "machines", "module"))
 # The tag of scenarios that run a labelled mirror with fencing. tests/lab/check-share counts them.
 LABELLED = "labelled"
 MAKES_LABELS = re.compile(r"\bclogctl (create|adopt) ")

@@ -54,9 +54,9 @@ def _is_blind_to_module(scenario: Scenario) -> bool:
 
 
 def _fits(scenario: Scenario, platform: Platform, platforms: Sequence[Platform]) -> bool:
-    """The tag `split` says that a scenario is about the devices around the kernel's mirror, or about their suspend for a failed leg.
-    The own target has neither."""
-    if platform.kernel_log == "target" and "split" in scenario.tags:
+    """The tag `split` says that a scenario is about the devices around the kernel's mirror, or about their suspend for a failed
+    leg. The own target has neither, and only labelled mirrors use it."""
+    if platform.kernel_log == "target" and ("split" in scenario.tags or (len(platforms) > 1 and "labelled" not in scenario.tags)):
         return False
     return not (_is_blind_to_module(scenario) and platform.kernel_log != "userspace" and Platform(platform.kernel) in platforms)
 

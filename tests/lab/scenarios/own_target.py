@@ -195,7 +195,7 @@ def own_target_drops_a_leg_in_place(lab: Lab) -> None:
 
 @scenario(**NEEDS)
 def own_target_leaves_a_hanging_leg_behind(lab: Lab) -> None:
-    """No program can end the I/O of a suspended device. Writes continue after disk-timeout, and the leg returns when it answers."""
+    """clogd cannot end the I/O of a suspended device. Writes continue after disk-timeout, and the leg returns later."""
     with target_loaded(lab, lab.nodes):
         options = f"{SOON} --disk-timeout {DISK_TIMEOUT_S}s"
         mirror = create(lab, daemon_options=options)

@@ -12,7 +12,7 @@ import json
 import random
 import threading
 import time
-from typing import Callable, Iterator
+from typing import Callable, Iterator, Sequence
 
 from lablib.cluster import Lab
 from lablib.clustered import SECTORS_PER_MB, fill_legs, wait_until
@@ -26,6 +26,7 @@ from lablib.legs import SOON, lasting_state
 from lablib.node import Node
 from lablib.programs.clogd import FULL_SPEED, KEPT, NO_DAEMON, PLANTED, SIGTERM
 from lablib.programs.dm import becoming
+from lablib.programs.kernel_module import load_target, unload_module, unload_target
 from lablib.scenario import scenario
 
 DISKS = ("leg0", "leg1", "leg2")
@@ -34,6 +35,7 @@ NEEDS = {"nodes": 3, "disks": {**dict.fromkeys(DISKS, "40M"), DISK: "4M"}, "modu
 PATIENT_S = 180     # a command may meet a paused machine, or writes that wait for another fault's end
 WELL_S = 120
 LATE_MS = 200
+SHORT_TIMEOUT_S = 5
 
 
 def path_of(disk: str) -> str:
@@ -43,9 +45,12 @@ def path_of(disk: str) -> str:
 class Cluster:
     """The nodes, with what is wrong with their disks and their network: a node that boots finds that too."""
 
-    def __init__(self, lab: Lab, seed: int, bug: str) -> None:
+    def __init__(self, lab: Lab, seed: int, bug: str = "", with_target: Sequence[Node] = ()) -> None:
+        """If `with_target` names nodes, the others have no module, and a leg that stalls may be given up."""
         self.lab = lab
+        self.seed = seed
         self.bug = bug
+        self.with_target = with_target
         self.mirror = LabelledMirror(lab)
         self.ledger = Ledger(self.mirror, SIZE_MB, seed)
         self.size_mb = SIZE_MB
@@ -69,7 +74,8 @@ class Cluster:
         self.mirror.create("--nosync", "--size", f"{SIZE_MB}M", "--region-size", "64K")
 
     def start_daemon(self, node: Node, wait: bool = False) -> None:
-        node.start_clogd(f"--fencing on {SOON}", f"STATE_DIRECTORY={lasting_state(node)} CLOGD_PLANTED={self.bug}", wait,
+        options = f"--fencing on {SOON}" + (f" --disk-timeout {SHORT_TIMEOUT_S}s" if self.with_target else "")
+        node.start_clogd(options, f"STATE_DIRECTORY={lasting_state(node)} CLOGD_PLANTED={self.bug}", wait,
                          version=PLANTED if self.bug else "")
 
     def power_off(self, node: Node) -> None:
@@ -86,6 +92,11 @@ class Cluster:
         self.ledger.start(node)
 
     def _connect(self, node: Node) -> None:
+        if node in self.with_target:
+            load_target(self.lab, [node])
+        elif self.with_target:
+            unload_target(self.lab, [node])
+            unload_module(self.lab, [node])
         with self.wiring[node]:
             for disk in DISKS:
                 connect(node, disk)
@@ -288,6 +299,8 @@ class Episode:
         nodes = chance.choice([self.lab.nodes, [self._node(chance)]])
         with self._fault(f"{self.weak_leg} stalls on {nodes}", "disk"):
             self.lab.each(lambda node: self.cluster.hang_disk(node, self.weak_leg), nodes)
+            if self.cluster.with_target:
+                time.sleep(chance.uniform(0, 2 * SHORT_TIMEOUT_S))
             self._wait(chance)
             self.lab.each(lambda node: self.cluster.set_disk(node, self.weak_leg), nodes)
 
@@ -327,9 +340,9 @@ class Episode:
             self.cluster.ledger.start(node)
 
 
-def run_episodes(lab: Lab, seed: int, minutes: int, bug: str = "") -> None:
+def run_episodes(cluster: Cluster, minutes: int) -> None:
     """The last episode begins within that time."""
-    cluster = Cluster(lab, seed, bug)
+    lab, seed = cluster.lab, cluster.seed
     cluster.create()
     ends = time.monotonic() + 60 * minutes
     episodes = 0
@@ -353,7 +366,21 @@ def run_episodes(lab: Lab, seed: int, minutes: int, bug: str = "") -> None:
 @scenario(**NEEDS, minutes=3, tags=("labelled", "random"))
 def random_faults(lab: Lab, seed: int, minutes: int) -> None:
     """Nodes, daemons, the network and a leg fail at random during commands. No read is wrong, and the legs end up identical."""
-    run_episodes(lab, seed, minutes)
+    run_episodes(Cluster(lab, seed), minutes)
+
+
+@scenario(**NEEDS, minutes=3, tags=("labelled", "random", "module"), default=False)
+def random_faults_with_the_target(lab: Lab, seed: int, minutes: int) -> None:
+    """The same with the own target on all nodes. Legs also stall for longer than disk-timeout."""
+    run_episodes(Cluster(lab, seed, with_target=lab.nodes), minutes)
+    lab.power_off()
+
+
+@scenario(**NEEDS, minutes=3, tags=("labelled", "random", "module"), default=False)
+def random_faults_on_mixed_nodes(lab: Lab, seed: int, minutes: int) -> None:
+    """The same, but one node has no module."""
+    run_episodes(Cluster(lab, seed, with_target=lab.nodes[:-1]), minutes)
+    lab.power_off()
 
 
 @scenario(**NEEDS, minutes=20, tags=("labelled", "random"), default=False)
@@ -362,7 +389,7 @@ def random_faults_find_a_planted_bug(lab: Lab, seed: int, minutes: int) -> None:
     with building_in(lab.build):
         run_tool(["make", "-C", lab.build, "tests/lab/clogd-planted"])
     try:
-        run_episodes(lab, seed, minutes, "forget-dead")
+        run_episodes(Cluster(lab, seed, "forget-dead"), minutes)
     except AssertionError as finding:
         if not any(words in str(finding) for words in ("a write is lost", "the legs differ")):
             raise
