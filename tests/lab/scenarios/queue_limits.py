@@ -89,9 +89,11 @@ def assert_follows(node: Node, name: str, leg: str) -> None:
         wait_until(lambda: limits_of(node, name) == wanted, f"{name} has the limits of {leg}")
     finally:
         assert limits_of(node, name) == wanted, (limits_of(node, name), wanted)
-    # dm-mirror cannot pass this request on.
-    if node.run(f"dmsetup table {name}").out.split()[2] != "clogd":
-        assert node.sysfs_line(name, "queue/write_zeroes_max_bytes").strip() == "0"
+    # dm-mirror cannot pass this request on, and the own target can if all legs take it.
+    is_own_target = node.run(f"dmsetup table {name}").out.split()[2] == "clogd"
+    legs = node.mirror_status(name).devices if is_own_target else []
+    of_legs = [int(node.run(f"cat /sys/dev/block/{number}/queue/write_zeroes_max_bytes").out) for number in legs]
+    assert int(node.sysfs_line(name, "queue/write_zeroes_max_bytes")) == min(of_legs, default=0)
 
 
 def stack_volume(node: Node, mirror: ClusterMirror) -> str:
