@@ -251,7 +251,9 @@ int labelled_device_create(const char *name, const struct labelled_start *start)
 				    .observed.readable_legs = start->readable_legs};
 	char last_step[ACTIVITY_SIZE];
 	bool is_split;
-	int error = legs_names_of(name, &names, &is_split);
+	const int no_target = access(KERNEL_TARGET_PATH, F_OK) == 0 ? 0 : -errno;
+	int error = no_target && no_target != -ENOENT ? no_target
+						      : legs_names_of(name, &names, &is_split);
 	int lock = error ? error : lock_stack(&names);
 
 	if (lock < 0)
@@ -259,7 +261,7 @@ int labelled_device_create(const char *name, const struct labelled_start *start)
 	record_line_make(&settings, &start->disks, &line);
 	mirror_line_put_first(&line, start->first_leg < line.leg_count ? start->first_leg : 0);
 	line.is_nosync = start->is_nosync;
-	executor.wanted.tables[STACK_TOP].is_own_target = access(KERNEL_TARGET_PATH, F_OK) == 0;
+	executor.wanted.tables[STACK_TOP].is_own_target = !no_target;
 	executor.observed.reserved_sectors = mirror_line_reserved_sectors(&line);
 	executor.observed.agreed_sectors = start->disks.list.shape.size_sectors;
 	/* Somebody may have removed only the top device. */
