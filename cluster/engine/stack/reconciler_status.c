@@ -184,6 +184,15 @@ bool reconciler_is_changing(const struct engine *engine, const char *uuid)
 	return is_changing(legs_find_watch(engine, uuid));
 }
 
+static bool awaits_helper_in_place(const struct engine *engine, const char *uuid)
+{
+	const struct locallog *log = locallog_find(engine, uuid);
+	const struct in_place *change = log && log->active ? &log->active->in_place : NULL;
+
+	return change && ((change->step == IN_PLACE_PREPARING && change->awaits_saves) ||
+			  (change->step == IN_PLACE_OFFERED && change->awaits_labels));
+}
+
 bool reconciler_describe_wait(const struct engine *engine, const char *uuid, char *text,
 			      size_t size)
 {
@@ -194,7 +203,8 @@ bool reconciler_describe_wait(const struct engine *engine, const char *uuid, cha
 	if (!is_changing(watch))
 		return false;
 	has_helper = legs_helper_is_running(watch);
-	wait = has_helper ? describe_helper(engine, uuid) : NULL;
+	wait = has_helper || awaits_helper_in_place(engine, uuid) ? describe_helper(engine, uuid)
+								  : NULL;
 	if (watch->change.error) {
 		describe_error(engine, watch, text, size);
 		/* The last error may be long over while this attempt hangs. */

@@ -21,7 +21,7 @@ struct helper_wait {
 void helper_waits_note(void *context, const char *activity);
 void helper_waits_end(struct helper_wait *wait);
 
-/* In the loop's thread. False: no half of a change of that mirror's legs has taken long. */
+/* In the loop's thread. False: no step of a change of that mirror's legs has taken long. */
 bool helper_waits_find_change(const char *uuid, char activity[ACTIVITY_SIZE]);
 /* Logs each activity once that has lasted for some seconds. */
 void helper_waits_log(void);
