@@ -141,3 +141,15 @@ bool block_tree_has_holder(const char *device)
 	free(holders.devices);
 	return holders.count > 0;
 }
+
+bool block_tree_is_holder(const char *holder, const char *device)
+{
+	struct pending holders = {0};
+	bool is_found = false;
+
+	add_linked(&holders, device, "holders");
+	for (size_t i = 0; i < holders.count; i++)
+		is_found = is_found || strcmp(holders.devices[i], holder) == 0;
+	free(holders.devices);
+	return is_found;
+}

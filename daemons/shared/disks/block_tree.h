@@ -19,6 +19,7 @@ void block_tree_holders(const char *device, void *context, block_visit_fn *visit
 /* Visits each device-mapper device of this node. */
 void block_tree_mapped(void *context, block_visit_fn *visit);
 bool block_tree_has_holder(const char *device);
+bool block_tree_is_holder(const char *holder, const char *device);
 /* The first line of one of its attributes, such as dm/name. False: it has none. */
 bool block_tree_read(const char *device, const char *attribute, char *line, size_t size);
 /* It is a device-mapper device whose name ends with that. */

@@ -21,6 +21,7 @@
 #include "daemons/clogd/helper/stack/observe.h"
 #include "daemons/clogd/helper/tables/known_disks.h"
 #include "daemons/shared/activity.h"
+#include "daemons/shared/disks/block_tree.h"
 #include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/split_mirror.h"
 #include "daemons/shared/files/change_note.h"
@@ -111,6 +112,15 @@ static uint16_t find_spares(const struct legs_mirror *mirror)
 	return (uint16_t)((1U << count) - (1U << (count - mirror->configured.spare_count)));
 }
 
+static bool is_held_by(const struct legs_mirror *mirror, const char *device)
+{
+	struct dm_state state;
+
+	return mirror_line_is_of_target(mirror->table.parameters) &&
+	       dm_table_state(mirror->name, &state) == 0 && state.exists &&
+	       block_tree_is_holder(state.number, device);
+}
+
 static struct legs_probe probe_of_leg(const struct legs_mirror *mirror,
 				      const struct known_disks *disks, size_t place, bool is_unused)
 {
@@ -120,6 +130,7 @@ static struct legs_probe probe_of_leg(const struct legs_mirror *mirror,
 		.offset_sectors = strtoull(leg->offset, NULL, 10),
 		.length_sectors = mirror->table.length_sectors,
 		.is_unused = is_unused,
+		.is_held = is_unused && is_held_by(mirror, leg->device),
 		.has_label = label_is_id(mirror->disks.list.ids[place]),
 		.is_spare = find_spares(mirror) & (1U << place),
 		.digest = is_stranger ? 0 : disks->known[place].digest,

@@ -88,6 +88,8 @@ static int open_uncached(const char *device)
 /* It is mounted on this node, or part of another device. */
 static bool is_busy(const struct legs_probe *probe)
 {
+	if (probe->is_held)
+		return false;
 	for (int i = 0; i < BUSY_TRIES; i++) {
 		int descriptor = device_node_open_number(probe->device, O_RDONLY | O_EXCL);
 

@@ -30,6 +30,7 @@ struct legs_probe {
 	uint64_t offset_sectors, length_sectors; /* of the part that is the leg */
 	bool is_known_to_hang;                   /* it is not read, and counts as silent */
 	bool is_unused;  /* it must also accept a cache flush, and its contents are examined */
+	bool is_held;    /* by the mirror's own table, which has dropped it in place */
 	bool has_label;  /* that tells whose data it has, so its contents are not examined */
 	bool is_spare;   /* the table names it as one, and so may the tables of other mirrors */
 	uint64_t digest; /* as in struct leg_disk; 0 for another disk than the one that was there */
