@@ -139,7 +139,7 @@ def calls_of_a_change_hang(lab: Lab, one_in: int) -> None:
 
     def check_hang(call: str, logged: int) -> None:
         step = expected_step(call)
-        if any(f"legs-{action}" in call for action in ("change", "use", "secure")):
+        if "legs-change" in call or "legs-use" in call:
             wait_until(lambda: f"clogd's helper to {step}" in mirror.status(faults.node)["change_waits_for"], call)
         elif "legs-" in call:
             wait_until(lambda: "clogd's helper is still waiting to" in faults.node.clogd_log()[logged:], call)

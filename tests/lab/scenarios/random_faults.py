@@ -26,7 +26,7 @@ from lablib.legs import SOON, lasting_state
 from lablib.node import Node
 from lablib.programs.clogd import FULL_SPEED, KEPT, NO_DAEMON, PLANTED, SIGTERM
 from lablib.programs.dm import becoming
-from lablib.programs.kernel_module import load_target, unload_module, unload_target
+from lablib.programs.kernel_module import build_module, load_target, unload_module, unload_target
 from lablib.scenario import scenario
 
 DISKS = ("leg0", "leg1", "leg2")
@@ -69,6 +69,8 @@ class Cluster:
 
     def create(self) -> None:
         fill_legs(self.lab, DISKS[2:])
+        if self.with_target:
+            build_module(self.lab)      # the nodes load it side by side
         self.lab.each(self._connect)
         self.lab.each(lambda node: self.start_daemon(node, wait=True))
         self.mirror.create("--nosync", "--size", f"{SIZE_MB}M", "--region-size", "64K")
