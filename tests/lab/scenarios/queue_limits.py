@@ -330,7 +330,7 @@ def cached_leg_is_refused_below_a_volume_without_flushes(lab: Lab) -> None:
     assert_flushed(node, stack_volume(node, mirror), ["leg2"])
 
 
-@scenario(**LABELLED)
+@scenario(**LABELLED | {"tags": (*LABELLED["tags"], "split")})
 def mirror_starts_on_a_kernel_that_lacks_modules(lab: Lab) -> None:
     """Without dm-delay the error names it. Without dm-log-writes the mirror works and follows its legs, and the status warns."""
     node = begin(lab)

@@ -13,6 +13,7 @@
 #include "tests/sim/node/node.h"
 #include "tests/sim/shared/disk.h"
 #include "tests/sim/shared/mirror.h"
+#include "tests/sim/users/in_place_helper.h"
 #include "tests/sim/world.h"
 
 /* NULL also for a mirror that has one leg left: what its log says of two is worth nothing, and nobody reads it. */
@@ -206,7 +207,7 @@ static bool is_served(const struct daemon *daemon, struct mirror *mirror, uint64
 		return !served.is_refused;
 	/* The daemon gives all tools the administrator's number. */
 	mirror->legs.devices_id =
-		mirror_set_written_id(daemon->node->kernel->devices[mirror->index]->live);
+		in_place_helper_read_id(daemon->node->kernel->devices[mirror->index]->live);
 	/* Of a table whose RESUME it has not heard it says what is true of the others' legs. */
 	return served.is_attached;
 }

@@ -25,7 +25,6 @@ struct mirror_set {
 	uint32_t region_count;
 	uint32_t leg_count;
 	uint32_t devices_id;
-	uint32_t dropped_id; /* of the legs that the own target has kept, if it has dropped any */
 	const struct definition
 		*definition;              /* of the administrator's table that it was made from */
 	const struct legs_layout *layout; /* of the table; NULL: the administrator's legs */
@@ -125,11 +124,5 @@ void mirror_set_read_first(struct mirror_set *set, struct bio *bio);
 uint32_t mirror_set_choose(const struct mirror_set *set);
 bool mirror_set_any_valid(const struct mirror_set *set);
 void mirror_set_hold(struct mirror_set *set, struct bio *bio);
-
-/* The number of the legs that get its writes. The table may still show the number before. */
-static inline uint32_t mirror_set_written_id(const struct mirror_set *set)
-{
-	return set->dropped_id ? set->dropped_id : set->devices_id;
-}
 
 #endif

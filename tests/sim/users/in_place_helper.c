@@ -2,8 +2,10 @@
 #include "tests/sim/users/in_place_helper.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "cluster/engine/legs/legs.h"
+#include "module/target/questions.h"
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
 #include "tests/sim/labels/helper.h"
@@ -79,7 +81,6 @@ void in_place_helper_dropped(struct mirror_set *set, uint32_t legs)
 	/* Other legs were agreed since. */
 	if (!offered || offered->entry.layout.count != __builtin_popcount(legs))
 		return;
-	set->dropped_id = all->used->devices_id;
 	all->changes += !all->accepted || all->accepted->devices_id != all->used->devices_id;
 	all->accepted = offered->disks;
 	all->accepted_id = offered->entry.configured_id;
@@ -88,10 +89,27 @@ void in_place_helper_dropped(struct mirror_set *set, uint32_t legs)
 void in_place_helper_show(struct mirror_set *set, uint32_t legs, uint32_t devices_id)
 {
 	TRACE(set->kernel->world, set->kernel->node->id, "the table shows legs %u", devices_id);
-	set->dropped_id = 0;
 	mirror_set_show(set, legs, &find_offered(set->mirror, devices_id)->entry.layout);
 	if (set->mirror->legs.used->devices_id == devices_id)
 		check_first_legs(set->mirror);
+}
+
+static bool has_disk(const struct legs_layout *layout, uint32_t disk)
+{
+	return memchr(layout->places, (int)disk, layout->count);
+}
+
+uint32_t in_place_helper_read_id(const struct mirror_set *set)
+{
+	const struct legs_layout *used = set->mirror->legs.used;
+
+	if (!set->own || !used || !find_offered(set->mirror, used->devices_id))
+		return set->devices_id;
+	for (uint32_t legs = ORDERS_READABLE(own_target_state(set->own)->orders); legs;
+	     legs &= legs - 1)
+		if (!has_disk(used, set->loaded[__builtin_ctz(legs)].device.leg))
+			return set->devices_id;
+	return used->devices_id;
 }
 
 /* --- ports --- */

@@ -16,5 +16,7 @@ void in_place_helper_follow(struct daemon *daemon);
 void in_place_helper_show(struct mirror_set *set, uint32_t legs, uint32_t devices_id);
 /* The target now writes only these legs, although its table may still show others. */
 void in_place_helper_dropped(struct mirror_set *set, uint32_t legs);
+/* The device-set number of the legs that must be equal for this table. A target stops reading legs before it shows that. */
+uint32_t in_place_helper_read_id(const struct mirror_set *set);
 
 #endif
