@@ -18,9 +18,7 @@ enum saved_kind {
 	SAVED_ONE_LEG, /* value: a table's luid; numbers: the regions that it writes to one leg only */
 	SAVED_LIVE,    /* value: the luid of the table that was live last */
 	SAVED_LABELLED_TABLE, /* a flag: that table has the word "labelled" */
-	/* value: the luid of a table that has dropped legs; numbers: its device-set number then and now, and the legs that are left */
-	SAVED_DROPPED,
-	SAVED_ERROR, /* a flag: that table was given an error for a mark */
+	SAVED_ERROR,          /* a flag: that table was given an error for a mark */
 	/* numbers: the device-set number of a table that clogd has left suspended, and then 1 if it has the wrong disks */
 	SAVED_SUSPENDED,
 	SAVED_RECONNECTING, /* a flag: the kernel may be between the CTR and the RESUME of a reconnect */
@@ -47,6 +45,10 @@ enum saved_kind {
 
 	/* Of the node, over reboots. */
 	SAVED_FENCING_NODES, /* numbers: the other nodes that have `fencing = on` */
+
+	/* Of a mirror, until a reboot. New kinds go last, because the tests pass these numbers to released code. */
+	/* value: the luid of a table that has dropped legs; numbers: its device-set number then and now, and the legs that are left */
+	SAVED_DROPPED,
 	SAVED_KINDS,
 };
 

@@ -67,7 +67,7 @@ static void save_disk_set(struct daemon *daemon, uint32_t index, const struct sa
 static struct saved *find_item(struct node *node, enum saved_kind kind, uint32_t index)
 {
 	bool lasts =
-		(kind >= SAVED_KNOWN_NODES && kind < SAVED_HEARD) || kind >= SAVED_FENCING_NODES;
+		(kind >= SAVED_KNOWN_NODES && kind < SAVED_HEARD) || kind == SAVED_FENCING_NODES;
 
 	return &(lasts ? &node->saved : &node->kernel->saved)->of[kind][index];
 }
