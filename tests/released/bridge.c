@@ -369,6 +369,14 @@ WRAP(int, engine_resync_regions, struct engine *engine, uint64_t now_ms, const c
 QUERY(bool, legs_are_complete, (const char *uuid, uint32_t table_id), (uuid, table_id))
 QUERY(bool, legs_is_missed, (const char *uuid, uint32_t region), (uuid, region))
 
+/* The simulator asks this only to learn of a drop in place, which the release cannot order. */
+WRAP(struct table_legs, legs_of_table, const struct engine *engine, const char *uuid,
+     const struct logargs *table)
+{
+	return released_of(engine) ? (struct table_legs){0}
+				   : __real_legs_of_table(engine, uuid, table);
+}
+
 TRANSLATE(void, engine_disks_identified,
 	  (uint64_t now_ms, const char *uuid, int result, const struct disk_list *list),
 	  (now_ms, uuid, result, list), (now_ms, uuid, result, OLD(disk_list, list)))
