@@ -143,6 +143,11 @@
 	    "it falls back on a leg that lacks data")                                              \
 	BUG(TARGET_FORGETS_FAILURE, "target-forgets-failure",                                      \
 	    "a write ends that a leg in use lacks")                                                \
+	BUG(TARGET_COPIES_OVER_WRITE, "target-copies-over-write",                                  \
+	    "a copy undoes a write that its source has missed")                                    \
+	BUG(TARGET_COPIES_ON, "target-copies-on", "a copy goes on from a leg that is dropped")     \
+	BUG(TARGET_HIDES_COPY, "target-hides-copy",                                                \
+	    "the source of a copy is dropped before its writes have ended")                        \
 	BUG(DROP_UNOFFERED, "drop-unoffered",                                                      \
 	    "a leg is dropped in place while a node may read it")                                  \
 	BUG(OFFER_EARLY, "offer-early",                                                            \

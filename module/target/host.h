@@ -44,13 +44,13 @@ void host_show_legs(struct target *target, unsigned int legs, uint32_t devices_i
 
 /* Begins to write the same bytes to `target->legs`, or to flush them. target_write_ended() follows. */
 void host_write(struct target *target, struct target_io *io);
-/* Writes under way no longer wait for legs that are not in `target->legs`. Their I/O to such legs is left behind. */
+/* Writes and copies under way no longer wait for legs that are not in `target->legs`. Their I/O to such legs is left behind. */
 void host_leave_writes(struct target *target);
-/* Whether a read or write of one of these legs is under way, also one that was left behind. Copies do not count. */
+/* Whether a read or write of one of these legs is under way, also one that was left behind. */
 bool host_uses_legs(struct target *target, unsigned int legs);
 /* Begins to read `io->leg`. target_read_ended() follows. */
 void host_read(struct target *target, struct target_io *io);
-/* Copies the region from the leg `source` to the others of `legs`. Returns the legs that have failed. */
+/* Copies the region from the leg `source` to the others of `legs`, with target_begin_copy_write(). Returns the legs that have failed. */
 unsigned int host_copy(struct target *target, uint32_t region, unsigned int source,
 		       unsigned int legs);
 

@@ -2,6 +2,11 @@
 /* TARGET_JOB_ORDERS: asks the daemon what the target may do, and lets the I/O go on that has waited for the answer. */
 #include "target_internal.h"
 
+static unsigned int legs_to_read(const struct target *target)
+{
+	return ORDERS_READABLE(target->orders) | 1U << target->source;
+}
+
 /* The lease counts from the question, because the answer may have been under way for any length of time. */
 static void take_orders(struct target *target, uint32_t orders, uint64_t asked_ms)
 {
@@ -15,10 +20,12 @@ static void take_orders(struct target *target, uint32_t orders, uint64_t asked_m
 		host_wake(target, TARGET_JOB_ORDERS, 0);
 	}
 	/* The other nodes wait until the daemon knows that. */
-	if (ORDERS_READABLE(orders) && ORDERS_READABLE(target->orders) & ~orders)
+	if (ORDERS_READABLE(orders) && legs_to_read(target) & ~orders)
 		host_wake(target, TARGET_JOB_ORDERS, 0);
-	if (ORDERS_READABLE(orders))
+	if (ORDERS_READABLE(orders) && target->source != (uint32_t)__builtin_ctz(orders)) {
 		target->source = (uint32_t)__builtin_ctz(orders);
+		resync_give_up(target);
+	}
 	WRITE_ONCE(target->orders, orders);
 	smp_store_release(&target->lease_until_ms, may_reuse ? asked_ms + TARGET_LEASE_MS : 0);
 	WRITE_ONCE(target->renew_ms, asked_ms + TARGET_LEASE_MS / 2);
@@ -30,8 +37,10 @@ static void take_orders(struct target *target, uint32_t orders, uint64_t asked_m
 
 static uint64_t make_question(const struct target *target)
 {
-	return QUESTION_ORDERS |
-	       FACTS_OF_LEGS(target->shown_legs, ORDERS_READABLE(target->orders)) |
+	unsigned int copied =
+		target->copy_writes && !PLANTED(TARGET_HIDES_COPY) ? 1U << target->copy_source : 0;
+
+	return QUESTION_ORDERS | FACTS_OF_LEGS(target->shown_legs, legs_to_read(target) | copied) |
 	       (target->orders & ORDER_REUSE_MARKS ? 0 : FACT_ANEW) |
 	       (target->failed_legs ? FACT_FAILED : 0);
 }

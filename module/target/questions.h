@@ -27,7 +27,7 @@
 
 /* The legs that the table's words name now. */
 #define FACTS_SHOWN(question) ((unsigned int)(question)&QUESTIONS_ALL_LEGS)
-/* No other leg is read until the answer comes. */
+/* Until the answer comes, no other leg is read, and nothing that a copy has read from another leg is written. */
 #define FACTS_READABLE(question)       ((unsigned int)(question) >> 9 & QUESTIONS_ALL_LEGS)
 #define FACTS_OF_LEGS(shown, readable) ((shown) | (readable) << 9)
 /* No write will use a mark that was made before this question. */

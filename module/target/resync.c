@@ -2,7 +2,7 @@
 /*
  * TARGET_JOB_RESYNC. The daemon hears of a failed copy and of a failed write by the same request, and tells them apart by the
  * region that it has given out. So one job reports both, and a failed write only between two copies. Its mark stands for the report
- * until a suspend.
+ * until a suspend. A copy that is given up has no report: the next request for work ends it.
  */
 #include "target_internal.h"
 
@@ -48,27 +48,54 @@ static void report_failed_writes(struct target *target)
 	queue_put_back(&target->held, &writes);
 }
 
+void resync_give_up(struct target *target)
+{
+	WRITE_ONCE(target->may_copy, false);
+}
+
+bool target_begin_copy_write(struct target *target)
+{
+	bool may_write;
+
+	host_lock(target);
+	may_write = target->may_copy || PLANTED(TARGET_COPIES_ON);
+	target->copy_writes += may_write;
+	host_unlock(target);
+	return may_write;
+}
+
+/* The cluster can drop the source only when it knows that all of these have ended. */
+void target_end_copy_write(struct target *target)
+{
+	host_lock(target);
+	if (--target->copy_writes == 0 && target->copy_source != target->source)
+		host_wake(target, TARGET_JOB_ORDERS, 0);
+	host_unlock(target);
+}
+
 /* Writes stay away until the report is answered, because the daemon repairs bad sectors meanwhile. */
 static void copy(struct target *target, uint32_t region)
 {
-	unsigned int failed_legs, source, legs;
+	unsigned int failed_legs, legs;
+	bool is_given_up;
 
 	host_lock(target);
 	WRITE_ONCE(target->copying, region);
 	if (writes_find_mark(target, region) && !PLANTED(TARGET_COPIES_AT_ONCE))
 		wait_for_writes(target);
-	source = target->source;
 	legs = target->legs;
 	host_unlock(target);
-	failed_legs = host_copy(target, region, source, legs);
-	if (failed_legs) {
-		host_lock(target);
+	failed_legs = host_copy(target, region, target->copy_source, legs);
+	host_lock(target);
+	is_given_up = !target->may_copy;
+	if (failed_legs && !is_given_up) {
 		writes_note_failure(target, failed_legs, 'S');
 		target->has_new_error = true;
 		host_wake(target, TARGET_JOB_ERRORS, 0);
-		host_unlock(target);
 	}
-	host_report(target, region, !failed_legs);
+	host_unlock(target);
+	if (!is_given_up)
+		host_report(target, region, !failed_legs);
 }
 
 /* With the lock, which it releases meanwhile. */
@@ -77,6 +104,8 @@ static void copy_next_region(struct target *target)
 	uint32_t region;
 
 	target->has_work = true;
+	target->copy_source = target->source;
+	WRITE_ONCE(target->may_copy, true);
 	host_unlock(target);
 	region = host_get_work(target);
 	if (region != TARGET_NO_REGION) {

@@ -51,6 +51,7 @@ struct target {
 	uint32_t legs;   /* in use */
 	uint32_t epoch;
 	uint32_t copying; /* the region, or TARGET_NO_REGION */
+	bool may_copy; /* no leg has failed or been dropped since the job asked for that region, and `source` is the same */
 	/* In use, and have failed a write or a flush. No write begins and no mark ends until these are dropped, or the next suspend. */
 	uint32_t failed_legs;
 	bool is_used; /* since the last question, so the next one is planned */
@@ -62,8 +63,9 @@ struct target {
 
 	/* The rest needs the lock. */
 	bool is_suspending, is_suspended;
-	uint32_t
-		source; /* of copies: the first leg that the last orders with any have called readable */
+	/* Of copies: the first leg that the last orders with any have called readable. And that of the present copy. */
+	uint32_t source, copy_source;
+	uint32_t copy_writes;   /* under way */
 	bool has_work;          /* the daemon has given out a region to copy, or may be doing so */
 	uint32_t ended_epoch;   /* all writes of this epoch and of earlier ones have ended */
 	uint32_t awaited_epoch; /* by TARGET_JOB_RESYNC */
@@ -106,6 +108,10 @@ bool target_read(struct target *target, struct target_io *io);
 void target_write_ended(struct target *target, struct target_io *io, unsigned int failed_legs);
 /* False: the read has failed, and the target goes on with it. True: it is the host's again. */
 bool target_read_ended(struct target *target, struct target_io *io, bool success);
+
+/* host_copy() has read a piece. True: the host writes that piece, and then calls the second function. False: the copy is given up. */
+bool target_begin_copy_write(struct target *target);
+void target_end_copy_write(struct target *target);
 
 /* The daemon has other orders. This never waits. */
 void target_wake(struct target *target);

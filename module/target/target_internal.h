@@ -56,6 +56,11 @@ void writes_drop_legs(struct target *target, unsigned int legs);
 /* Goes on with reads that have waited for the orders which the daemon has just given. */
 void reads_follow_orders(struct target *target, struct target_queue *reads);
 
+/* --- resync.c --- */
+
+/* Locked. A copy that is under way begins no further write. */
+void resync_give_up(struct target *target);
+
 /* --- the jobs --- */
 
 void marks_run(struct target *target);

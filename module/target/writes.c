@@ -158,6 +158,9 @@ static bool hold_failed(struct target *target, struct target_io *io, unsigned in
 		if (target->is_suspending)
 			host_wake(target, TARGET_JOB_RESYNC, 0);
 		WRITE_ONCE(target->failed_legs, target->failed_legs | failed_legs);
+		/* The source may lack this write, which the cluster may yet count as complete on the other legs. */
+		if (!PLANTED(TARGET_COPIES_OVER_WRITE))
+			resync_give_up(target);
 		writes_note_failure(target, failed_legs,
 				    io->region == TARGET_NO_REGION ? 'F' : 'D');
 		leave_epoch(target, io->epoch);
@@ -187,6 +190,7 @@ void writes_drop_legs(struct target *target, unsigned int legs)
 		return;
 	}
 	WRITE_ONCE(target->legs, target->legs & ~legs);
+	resync_give_up(target);
 	WRITE_ONCE(target->failed_legs,
 		   PLANTED(TARGET_FORGETS_FAILURE) ? 0 : target->failed_legs & ~legs);
 	if (!target->failed_legs) {
@@ -198,6 +202,7 @@ void writes_drop_legs(struct target *target, unsigned int legs)
 	/* The log has failed with that leg. */
 	target->mark_again_ms = 0;
 	host_wake(target, TARGET_JOB_MARKS, 0);
+	host_wake(target, TARGET_JOB_RESYNC, 0);
 	writes_unlock_and_begin(target, &ready);
 	host_leave_writes(target);
 	queue_end_all(target, &written, HOST_SUCCESS);

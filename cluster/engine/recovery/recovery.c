@@ -254,7 +254,7 @@ void recovery_get_work(struct engine *engine, struct locallog *log, struct insta
 
 	/* A kernel copies one region at a time (MAX_RECOVERY in dm-raid1.c): as it asks for another, it copies none now. */
 	if (instance == log->active)
-		regionset_clear(log->recovery->inherited);
+		recovery_end_copy(log);
 	/* The kernel asks in the thread that does all its work: reads would wait for this answer too, so it comes at once. */
 	if (instance != log->active || instance->state != INSTANCE_ACTIVE || instance->suspending ||
 	    instance->gave_up || instance->needs_table || !state || node_is_frozen(engine)) {
@@ -354,8 +354,7 @@ static void one_leg_only(struct engine *engine, struct locallog *log, struct ins
 
 	/* The copy itself failed, and another one would fail in the same way. With a bad disk all would. */
 	if (recovery_was_copying(log, region)) {
-		log->recovery->started = REGION_NONE;
-		regionset_clear(log->recovery->inherited);
+		recovery_end_copy(log);
 		recovery_count_failed(engine, log, region);
 	}
 	if (regionset_is_empty(instance->one_leg))
@@ -376,6 +375,14 @@ static void copy_or_write_failed(struct engine *engine, struct locallog *log,
 {
 	uint32_t region = (uint32_t)request->regions[0];
 
+	/* A repair would use a leg that is being dropped. The region stays out of sync, and is copied again. */
+	if (instance->in_place.step && log->recovery->started == region &&
+	    !recovery_may_be_repairing(log)) {
+		recovery_end_copy(log);
+		recovery_count_failed(engine, log, region);
+		reply_error(engine, request, 0);
+		return;
+	}
 	switch (recovery_repair(engine, log, region)) {
 	case REPAIR_PENDING:
 		pending_add(engine, log, request, WAIT_STATE, 0);

@@ -79,6 +79,8 @@ void recovery_unsync_ordered(struct locallog *log);
 /* The answer to ports->repair_region. */
 void recovery_repaired(struct engine *engine, struct locallog *log,
 		       const struct repair_result *result);
+/* A helper of this daemon, or of an earlier one, may be writing a region whose copy has failed. */
+bool recovery_may_be_repairing(const struct locallog *log);
 /* That request, if it waits, is not to be started over yet. */
 bool recovery_awaits_repair(const struct locallog *log, const struct ulog_request *request);
 /* Whichever node resyncs a region, it takes from another leg what the first one cannot read. */

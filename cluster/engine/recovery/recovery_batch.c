@@ -59,13 +59,18 @@ void recovery_give_back(struct engine *engine, struct locallog *log,
 	updates_send(engine, log, &op);
 }
 
+void recovery_end_copy(struct locallog *log)
+{
+	log->recovery->started = REGION_NONE;
+	regionset_clear(log->recovery->inherited);
+}
+
 void recovery_stop(struct engine *engine, struct locallog *log)
 {
 	const struct regionlog_node *own = locallog_own_node(engine, log);
 	struct wire_op op = work_op(engine, log);
 
-	log->recovery->started = REGION_NONE;
-	regionset_clear(log->recovery->inherited);
+	recovery_end_copy(log);
 	if (own)
 		hand_back(log, own->working, &op);
 	if (op.region_count + op.other_count > 0)

@@ -116,6 +116,8 @@ uint64_t recovery_count_left(const struct engine *engine, const struct locallog 
 bool recovery_is_copied(const struct locallog *log, uint32_t region);
 /* The kernel was given it to copy, by this daemon or an earlier one, and has not reported on it. */
 bool recovery_was_copying(const struct locallog *log, uint32_t region);
+/* The kernel copies nothing now. */
+void recovery_end_copy(struct locallog *log);
 void recovery_report(struct engine *engine, struct locallog *log);
 /* Reports what is copied, and gives back the rest of these regions. The kernel must not be copying any of them. */
 void recovery_give_back(struct engine *engine, struct locallog *log,

@@ -71,6 +71,15 @@ bool recovery_repairs_sectors(const struct engine *engine, const struct locallog
 	return log->active && legs_are_complete(engine, log->uuid, log->active->args.devices_id);
 }
 
+bool recovery_may_be_repairing(const struct locallog *log)
+{
+	const struct recovery *recovery = log->recovery;
+
+	return recovery->repair.helper == HELPER_COPIES ||
+	       recovery->repair.helper == HELPER_AWAITS_EARLIER ||
+	       !regionset_is_empty(recovery->inherited);
+}
+
 bool recovery_awaits_repair(const struct locallog *log, const struct ulog_request *request)
 {
 	return request->type == ULOG_SET_REGION_SYNC && log->recovery->repair.helper != HELPER_NONE;

@@ -20,9 +20,8 @@
 #include "common/planted.h"
 #include "module/target/questions.h"
 
-#define TARGET_MS     10000 /* for the target to follow its orders, or to end its copy */
-#define SEND_AGAIN_MS 1000  /* a message is lost in a partition */
-#define STAND_IN_MS   1000  /* for the node whose turn it is to write the labels */
+#define TARGET_MS   10000 /* for the target to follow its orders */
+#define STAND_IN_MS 1000  /* for the node whose turn it is to write the labels */
 
 static void begin_step(struct engine *engine, struct locallog *log, enum in_place_step step)
 {
@@ -91,7 +90,7 @@ bool in_place_can_leave_io(const struct engine *engine, const char *uuid)
 
 	return log && log->active && log->active->args.is_own_target && log->active->is_on_legs &&
 	       !node_some_cannot_read(engine, OP_DROP) && is_table_fit(engine, log) &&
-	       !recovery_is_copying(log);
+	       !recovery_may_be_repairing(log);
 }
 
 /* --- before OP_DROP --- */
@@ -114,7 +113,7 @@ static void prepare(struct engine *engine, struct locallog *log)
 	const struct instance *table = log->active;
 	const struct in_place *change = &table->in_place;
 	bool uses_others = table->target.may_read & ~change->next_readable ||
-			   recovery_is_copying(log) || pending_has(log, WAIT_WORK);
+			   recovery_may_be_repairing(log) || pending_has(log, WAIT_WORK);
 
 	if (change->awaits_saves)
 		return;
@@ -122,15 +121,17 @@ static void prepare(struct engine *engine, struct locallog *log)
 	    (uses_others && engine->now_ms >= change->since_ms + TARGET_MS)) {
 		begin_step(engine, log, IN_PLACE_NONE);
 	} else if (!uses_others || PLANTED(OFFER_EARLY)) {
-		recovery_stop(engine, log);
+		if (!recovery_is_copying(log))
+			recovery_stop(engine, log);
 		begin_step(engine, log, IN_PLACE_OFFERED);
 	}
 }
 
+/* A message is lost in a partition, so it is repeated. */
 static bool may_send(const struct engine *engine, struct in_place *change)
 {
 	if (node_is_frozen(engine) || !legs_can_agree(engine) ||
-	    (change->sent_ms && engine->now_ms < change->sent_ms + SEND_AGAIN_MS))
+	    (change->sent_ms && engine->now_ms < change->sent_ms + LEGS_AGAIN_MS))
 		return false;
 	change->sent_ms = engine->now_ms;
 	return true;

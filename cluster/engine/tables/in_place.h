@@ -3,7 +3,7 @@
  * The own target drops legs in place: without another table, a suspend or an ATTACH. The barrier is that of any change of legs
  * (stack/reconciler.h). But to write a leg that others have dropped does no harm, so a node passes it when it no longer reads that leg.
  *
- *  1. The node saves the record, has its target read only the legs that stay, and waits for its copy. Then it sends OP_OFFER.
+ *  1. The node saves the record, and has its target read and copy from only the legs that stay. Then it sends OP_OFFER.
  *  2. When each node has offered, or has suspended for a table, one of those that have offered writes the labels and sends OP_DROP.
  *  3. With that, the state and the tables of these nodes have the next device-set number, and the log is kept on the legs that stay.
  *  4. When a RESUME could be answered, the target gets the order to drop the legs. The writes that have waited are complete then.

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The lock, clock and threads of a target, its copies, and its requests to the daemon. */
+/* The lock, clock and threads of a target, and its requests to the daemon. */
 #include <linux/blkdev.h>
-#include <linux/completion.h>
 #include <linux/delay.h>
-#include <linux/dm-io.h>
 #include <linux/percpu.h>
 #include <linux/timekeeping.h>
 
@@ -129,55 +127,6 @@ void host_show_legs(struct target *target, unsigned int legs, uint32_t devices_i
 	host_lock(target);
 	mirror_of(target)->shown = (struct mirror_shown){legs, devices_id};
 	host_unlock(target);
-}
-
-struct copy {
-	struct completion end;
-	int read_error;
-	unsigned long write_errors; /* a bit for each place that was written */
-};
-
-static void copy_ended(int read_error, unsigned long write_errors, void *context)
-{
-	struct copy *copy = context;
-
-	copy->read_error = read_error;
-	copy->write_errors = write_errors;
-	complete(&copy->end);
-}
-
-static struct dm_io_region place_of(const struct mirror *mirror, unsigned int leg, uint32_t region)
-{
-	sector_t first = (sector_t)region << mirror->region_shift;
-
-	return (struct dm_io_region){
-		.bdev = mirror->legs[leg].device->bdev,
-		.sector = mirror->legs[leg].offset + first,
-		.count = min(mirror->sectors - first, (sector_t)1 << mirror->region_shift),
-	};
-}
-
-unsigned int host_copy(struct target *target, uint32_t region, unsigned int source,
-		       unsigned int legs)
-{
-	struct mirror *mirror = mirror_of(target);
-	struct dm_io_region from = place_of(mirror, source, region), to[TARGET_LEGS_MAX];
-	const unsigned long others = legs & ~BIT(source);
-	unsigned int leg, count = 0, failed_legs = 0;
-	struct copy copy;
-
-	if (!others)
-		return 0;
-	for_each_set_bit(leg, &others, TARGET_LEGS_MAX)
-		to[count++] = place_of(mirror, leg, region);
-	init_completion(&copy.end);
-	dm_kcopyd_copy(mirror->copier, &from, count, to, 0, copy_ended, &copy);
-	wait_for_completion_io(&copy.end);
-	count = 0;
-	for_each_set_bit(leg, &others, TARGET_LEGS_MAX)
-		if (copy.write_errors & BIT(count++))
-			failed_legs |= BIT(leg);
-	return failed_legs | (copy.read_error ? BIT(source) : 0);
 }
 
 /* --- the daemon --- */

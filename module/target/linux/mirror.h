@@ -4,9 +4,9 @@
 #define CLOGD_MODULE_TARGET_LINUX_MIRROR_H
 
 #include <linux/bio.h>
+#include <linux/completion.h>
 #include <linux/device-mapper.h>
 #include <linux/dm-dirty-log.h>
-#include <linux/dm-kcopyd.h>
 #include <linux/mempool.h>
 #include <linux/mutex.h>
 #include <linux/wait.h>
@@ -15,7 +15,7 @@
 #include "../../unanswered.h"
 #include "../host.h"
 
-/* A write is cut into pieces of at most this size. Each mirror keeps the pages for one piece in reserve. */
+/* A write or a copy is cut into pieces of at most this size. Each mirror keeps the pages for one piece in reserve. */
 #define PIECE_SECTORS 512
 #define PIECE_PAGES   (PIECE_SECTORS / PAGE_SECTORS)
 
@@ -27,6 +27,18 @@ struct mirror_leg {
 struct mirror_job {
 	struct delayed_work work;
 	struct mirror *mirror;
+};
+
+/* The region that is being copied. TARGET_JOB_RESYNC shares its pieces with these threads. */
+#define COPY_HELPERS 15
+struct mirror_copy {
+	struct copy_helper {
+		struct work_struct work;
+		struct mirror *mirror;
+	} helpers[COPY_HELPERS];
+	sector_t first, end;
+	unsigned int source, others; /* an index, and a set of legs */
+	atomic_t taken_pieces, failed_legs;
 };
 
 /* What a processor has begun. Another one may end it. */
@@ -60,7 +72,7 @@ struct mirror {
 	struct mirror_job jobs[TARGET_JOBS];
 	struct dm_dirty_log *log;
 	struct unanswered clears;
-	struct dm_kcopyd_client *copier;
+	struct mirror_copy copy;
 	char *log_words; /* as in the table, with their count, but without the device-set number */
 	struct mirror_shown shown; /* needs the lock */
 	struct list_head link;     /* in the list of all */
@@ -70,7 +82,7 @@ struct mirror {
 	struct mutex pages_lock; /* for those who wait for the reserve */
 };
 
-/* Device-mapper allocates it with each bio. */
+/* Device-mapper allocates it with each bio. A piece of a copy has one without a bio. */
 struct mirror_io {
 	struct target_io io;
 	struct mirror *mirror;
@@ -81,14 +93,18 @@ struct mirror_io {
 	bool has_ended; /* the target has no further use for the result */
 	blk_status_t error;
 
-	unsigned long failed_legs; /* of a write */
+	unsigned long failed_legs; /* of a write or a piece */
 	union {
 		struct work_struct zeroing;
 		struct bio retry; /* of a read */
+		struct {          /* of a piece */
+			struct completion is_over;
+			struct transfer *kept; /* unless that is under way, or was left behind */
+		};
 	};
 };
 
-/* A write on its way to the legs. It has its own copy of the data, so it can outlast the write. */
+/* A write on its way to the legs, or a piece of a copy. A transfer has its own pages, so it can outlast its `io`. */
 struct transfer {
 	struct list_head link;
 	struct mirror *mirror;
@@ -122,6 +138,15 @@ static inline struct mirror *mirror_of(struct target *target)
 
 /* host.c */
 void mirror_init_jobs(struct mirror *mirror);
+
+/* copies.c */
+void mirror_init_copy(struct mirror *mirror);
+
+/* transfers.c, for pieces. The first sets `own->kept`, and may wait for memory. */
+void transfer_allocate(struct mirror_io *own);
+/* Reads or writes `own->kept` on those of these legs that are in use, and waits until these have answered or are dropped. */
+void transfer_and_wait(struct mirror_io *own, unsigned int legs, blk_opf_t operation);
+void transfer_free(struct transfer *transfer);
 
 /* bios.c */
 int mirror_map(struct dm_target *ti, struct bio *bio);

@@ -49,8 +49,6 @@ static void free_mirror(struct mirror *mirror)
 {
 	if (mirror->queue)
 		destroy_workqueue(mirror->queue);
-	if (!IS_ERR_OR_NULL(mirror->copier))
-		dm_kcopyd_client_destroy(mirror->copier);
 	if (mirror->log)
 		dm_dirty_log_destroy(mirror->log);
 	for (int leg = 0; leg < TARGET_LEGS_MAX && mirror->legs[leg].device; leg++)
@@ -187,9 +185,7 @@ static int allocate(struct mirror *mirror)
 		kvcalloc(mark_table_size(&target->extents), sizeof(struct mark), GFP_KERNEL);
 	mirror->cpus = alloc_percpu(struct mirror_cpu);
 	mirror->queue = alloc_workqueue("clogd", WQ_MEM_RECLAIM | WQ_UNBOUND, 0);
-	mirror->copier = dm_kcopyd_client_create(NULL);
-	if (!target->regions.marks || !target->extents.marks || !mirror->cpus || !mirror->queue ||
-	    IS_ERR(mirror->copier))
+	if (!target->regions.marks || !target->extents.marks || !mirror->cpus || !mirror->queue)
 		return -ENOMEM;
 	for_each_possible_cpu(cpu) {
 		spin_lock_init(&per_cpu_ptr(mirror->cpus, cpu)->lock);
@@ -214,6 +210,7 @@ static int mirror_ctr(struct dm_target *ti, unsigned int argc, char **argv)
 	mutex_init(&mirror->pages_lock);
 	init_waitqueue_head(&mirror->signal);
 	mirror_init_jobs(mirror);
+	mirror_init_copy(mirror);
 	error = read_words(mirror, &words);
 	if (!error)
 		error = allocate(mirror);

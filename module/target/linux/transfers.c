@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Writes on their way to the legs. A write ends when the legs that are still in use have answered. */
+/* Writes and pieces of copies on their way to the legs. Each ends when the legs that are still in use have answered. */
 #include <linux/blkdev.h>
 
 #include "mirror.h"
@@ -45,6 +45,12 @@ static void need_pages(struct transfer *transfer, unsigned int bytes)
 	mutex_unlock(&transfer->mirror->pages_lock);
 }
 
+void transfer_free(struct transfer *transfer)
+{
+	free_pages_of(transfer);
+	mempool_free(transfer, &transfer->mirror->transfers);
+}
+
 /* --- the end --- */
 
 /* Many disks claim that they can zero themselves, and refuse the first such command. That is no failure of the leg. */
@@ -69,14 +75,16 @@ static void zero_by_writing(struct work_struct *work)
 	target_write_ended(&mirror->target, &own->io, own->failed_legs);
 }
 
-static void end_write(struct mirror_io *own)
+static void end_io(struct mirror_io *own)
 {
-	if (unlikely(own->failed_legs) && bio_op(own->bio) == REQ_OP_WRITE_ZEROES) {
+	if (unlikely(!own->bio)) {
+		complete(&own->is_over);
+	} else if (unlikely(own->failed_legs) && bio_op(own->bio) == REQ_OP_WRITE_ZEROES) {
 		INIT_WORK(&own->zeroing, zero_by_writing);
 		queue_work(own->mirror->queue, &own->zeroing);
-		return;
+	} else {
+		target_write_ended(&own->mirror->target, &own->io, own->failed_legs);
 	}
-	target_write_ended(&own->mirror->target, &own->io, own->failed_legs);
 }
 
 /* With the lock of the transfer's list. Returns the write if the caller is to end it. */
@@ -91,7 +99,7 @@ static struct mirror_io *take_if_over(struct transfer *transfer)
 }
 
 /* The table may be gone as soon as the list is empty and unlocked, unless a write has yet to end. */
-static void leg_written(struct bio *bio)
+static void leg_answered(struct bio *bio)
 {
 	struct transfer *transfer = bio->bi_private;
 	const unsigned int leg = bio - bios_of(transfer);
@@ -107,12 +115,14 @@ static void leg_written(struct bio *bio)
 	own = take_if_over(transfer);
 	if (!transfer->legs) {
 		list_del(&transfer->link);
-		free_pages_of(transfer);
-		mempool_free(transfer, &transfer->mirror->transfers);
+		if (own && unlikely(!own->bio))
+			own->kept = transfer;
+		else
+			transfer_free(transfer);
 	}
 	spin_unlock_irqrestore(&cpu->lock, flags);
 	if (own)
-		end_write(own);
+		end_io(own);
 }
 
 void host_leave_writes(struct target *target)
@@ -139,7 +149,7 @@ void host_leave_writes(struct target *target)
 		struct mirror_io *own = own_io(ended);
 
 		ended = ended->next;
-		end_write(own);
+		end_io(own);
 	}
 }
 
@@ -166,56 +176,91 @@ bool host_uses_legs(struct target *target, unsigned int legs)
 
 /* --- the beginning --- */
 
-/* Returns the legs to write. Either host_leave_writes() finds the transfer, or the dropped legs are not among these. */
-static unsigned int add_to_list(struct transfer *transfer)
+static __always_inline struct transfer *new_transfer(struct mirror *mirror, unsigned int bytes)
+{
+	struct transfer *transfer = mempool_alloc(&mirror->transfers, GFP_NOIO);
+
+	transfer->mirror = mirror;
+	transfer->page_count = 0;
+	need_pages(transfer, bytes);
+	return transfer;
+}
+
+/* Returns those of `legs` that are in use. Either host_leave_writes() finds the transfer, or the dropped legs are not among these. */
+static __always_inline unsigned int add_to_list(struct transfer *transfer, struct mirror_io *own,
+						unsigned int legs)
 {
 	struct mirror_cpu *cpu = raw_cpu_ptr(transfer->mirror->cpus);
 	unsigned long flags;
-	unsigned int legs;
 
+	transfer->io = own;
 	transfer->cpu = cpu;
 	spin_lock_irqsave(&cpu->lock, flags);
-	legs = READ_ONCE(transfer->mirror->target.legs);
+	legs &= READ_ONCE(transfer->mirror->target.legs);
 	transfer->legs = legs;
-	list_add(&transfer->link, &cpu->transfers);
+	if (legs)
+		list_add(&transfer->link, &cpu->transfers);
 	spin_unlock_irqrestore(&cpu->lock, flags);
 	return legs;
 }
 
-static void make_bio(struct transfer *transfer, const struct mirror_io *own, unsigned int leg)
+static __always_inline void make_bios(struct transfer *transfer, const struct mirror_io *own,
+				      unsigned int legs, blk_opf_t operation)
 {
-	struct bio *bio = bios_of(transfer) + leg;
+	for (; legs; legs &= legs - 1) {
+		const unsigned int leg = __ffs(legs);
+		struct bio *bio = bios_of(transfer) + leg;
 
-	bio_init(bio, own->mirror->legs[leg].device->bdev,
-		 transfer->page_count ? transfer->pages : NULL, transfer->page_count,
-		 own->bio->bi_opf & PASSED_FLAGS);
-	bio->bi_vcnt = transfer->page_count;
-	bio->bi_iter.bi_sector = sector_on(own, leg);
-	bio->bi_iter.bi_size = own->iter.bi_size;
-	bio->bi_ioprio = own->bio->bi_ioprio;
-	bio->bi_private = transfer;
-	bio->bi_end_io = leg_written;
+		bio_init(bio, own->mirror->legs[leg].device->bdev,
+			 transfer->page_count ? transfer->pages : NULL, transfer->page_count,
+			 operation);
+		bio->bi_vcnt = transfer->page_count;
+		bio->bi_iter.bi_sector = sector_on(own, leg);
+		bio->bi_iter.bi_size = own->iter.bi_size;
+		bio->bi_ioprio = own->bio ? own->bio->bi_ioprio : 0;
+		bio->bi_private = transfer;
+		bio->bi_end_io = leg_answered;
+	}
+}
+
+/* From the first of these bios on, the transfer's `io` may have ended. */
+static void submit_bios(struct transfer *transfer, unsigned int legs)
+{
+	for (; legs; legs &= legs - 1)
+		submit_bio_noacct(bios_of(transfer) + __ffs(legs));
 }
 
 /* The caller may change its buffer at any time, and legs may refuse its alignment. So all legs write one copy of it. */
 void host_write(struct target *target, struct target_io *io)
 {
 	struct mirror_io *own = own_io(io);
-	struct transfer *transfer = mempool_alloc(&own->mirror->transfers, GFP_NOIO);
+	struct transfer *transfer =
+		new_transfer(own->mirror, bio_has_data(own->bio) ? own->iter.bi_size : 0);
 	unsigned int legs;
 
 	own->failed_legs = 0;
-	transfer->mirror = own->mirror;
-	transfer->io = own;
-	transfer->page_count = 0;
-	if (bio_has_data(own->bio))
-		need_pages(transfer, own->iter.bi_size);
-	legs = add_to_list(transfer);
-	for (unsigned int rest = legs; rest; rest &= rest - 1)
-		make_bio(transfer, own, __ffs(rest));
+	legs = add_to_list(transfer, own, ~0U);
+	make_bios(transfer, own, legs, own->bio->bi_opf & PASSED_FLAGS);
 	if (transfer->page_count)
 		bio_copy_data(bios_of(transfer) + __ffs(legs), own->bio);
-	/* From the first of these on, the write may have ended. */
-	for (; legs; legs &= legs - 1)
-		submit_bio_noacct(bios_of(transfer) + __ffs(legs));
+	submit_bios(transfer, legs);
+}
+
+void transfer_allocate(struct mirror_io *own)
+{
+	init_completion(&own->is_over);
+	own->kept = new_transfer(own->mirror, own->iter.bi_size);
+}
+
+void transfer_and_wait(struct mirror_io *own, unsigned int legs, blk_opf_t operation)
+{
+	struct transfer *transfer = own->kept;
+
+	legs = add_to_list(transfer, own, legs);
+	if (!legs)
+		return;
+	own->kept = NULL;
+	make_bios(transfer, own, legs, operation);
+	submit_bios(transfer, legs);
+	wait_for_completion_io(&own->is_over);
 }

@@ -213,9 +213,16 @@ void mirror_set_read_first(struct mirror_set *set, struct bio *bio)
 		  read_first_done, bio);
 }
 
-/* --- recovery: kcopyd reads a piece from the default mirror and then writes it to the others --- */
+/* --- a copy reads each piece from one leg, and then writes it to the others --- */
 
 #define SLOW_COPY_US (12 * US_PER_S)
+
+struct copy_piece {
+	struct copy *copy;
+	uint32_t block;
+	uint32_t legs; /* that have yet to answer; bits by index */
+	bool is_writing, has_ended;
+};
 
 struct copy {
 	struct mirror_set *set;
@@ -224,16 +231,11 @@ struct copy {
 	void *context;
 	uint32_t source;  /* index */
 	uint32_t targets; /* bits */
+	struct copy_piece pieces[BLOCKS_PER_REGION];
 	uint32_t pieces_left;
 	bool read_failed;
 	bool raced;      /* another node wrote to the region meanwhile */
 	uint32_t failed; /* bits by index */
-};
-
-struct copy_piece {
-	struct copy *copy;
-	uint32_t block;
-	uint32_t writes_left;
 };
 
 static bool others_write(const struct mirror_set *set, uint32_t region)
@@ -265,8 +267,40 @@ static void end_copy(struct copy *copy)
 
 static void end_piece(struct copy_piece *piece)
 {
-	if (--piece->copy->pieces_left == 0)
-		end_copy(piece->copy);
+	struct copy *copy = piece->copy;
+
+	piece->has_ended = true;
+	if (piece->is_writing && piece->legs)
+		count_write(copy->set, copy->region, -__builtin_popcount(piece->legs));
+	if (piece->is_writing && copy->set->own)
+		own_target_end_copy_write(copy->set->own);
+	if (--copy->pieces_left == 0)
+		end_copy(copy);
+}
+
+static uint32_t legs_in_use(const struct mirror_set *set)
+{
+	return set->own ? own_target_state(set->own)->legs : UINT32_MAX;
+}
+
+void mirror_set_leave_copy(struct mirror_set *set)
+{
+	for (uint32_t i = 0; set->copy && i < BLOCKS_PER_REGION; i++) {
+		struct copy_piece *piece = &set->copy->pieces[i];
+
+		if (!piece->has_ended && piece->legs && !(piece->legs & legs_in_use(set)))
+			end_piece(piece);
+	}
+}
+
+/* False: the own target has left this request behind. */
+static bool take_answer(struct copy_piece *piece, uint32_t leg)
+{
+	uint32_t index = mirror_set_loaded_index(piece->copy->set, leg);
+
+	piece->copy->set->copy_requests[index]--;
+	piece->legs &= ~(1U << index);
+	return !piece->has_ended;
 }
 
 static void piece_written(void *context, uint32_t leg, int error, uint32_t value)
@@ -275,6 +309,8 @@ static void piece_written(void *context, uint32_t leg, int error, uint32_t value
 	struct copy *copy = piece->copy;
 
 	(void)value;
+	if (!take_answer(piece, leg))
+		return;
 	count_write(copy->set, copy->region, -1);
 	if (error) {
 		copy->failed |= 1U << mirror_set_loaded_index(copy->set, leg);
@@ -285,7 +321,7 @@ static void piece_written(void *context, uint32_t leg, int error, uint32_t value
 				piece->block);
 		check_copied(copy->set, leg, piece->block);
 	}
-	if (--piece->writes_left == 0)
+	if (!(piece->legs & legs_in_use(copy->set)))
 		end_piece(piece);
 }
 
@@ -297,12 +333,18 @@ static void write_piece(void *context, uint64_t value)
 
 	if (set->kernel->fibers->killed)
 		return;
+	if (set->own && !own_target_begin_copy_write(set->own)) {
+		end_piece(piece);
+		return;
+	}
 	copy->raced = copy->raced || others_write(set, copy->region);
-	piece->writes_left = (uint32_t)__builtin_popcount(copy->targets);
+	piece->is_writing = true;
+	piece->legs = copy->targets;
 	for (uint32_t i = 0; i < SET_LEGS_MAX; i++) {
 		if (!(copy->targets & 1U << i))
 			continue;
 		count_write(set, copy->region, 1);
+		set->copy_requests[i]++;
 		write_leg(set, i, piece->block, (uint32_t)value, piece_written, piece);
 	}
 }
@@ -312,7 +354,8 @@ static void piece_read(void *context, uint32_t leg, int error, uint32_t value)
 	struct copy_piece *piece = context;
 	struct world *world = piece->copy->set->kernel->world;
 
-	(void)leg;
+	if (!take_answer(piece, leg))
+		return;
 	if (error) {
 		piece->copy->read_failed = true;
 		end_piece(piece);
@@ -348,9 +391,12 @@ void mirror_set_copy(struct mirror_set *set, uint32_t region, uint32_t source, u
 			      .source = source,
 			      .targets = legs & ~(1U << source),
 			      .pieces_left = BLOCKS_PER_REGION};
+	set->copy = copy;
 	for (uint32_t i = 0; i < BLOCKS_PER_REGION; i++) {
-		struct copy_piece *piece = arena_new(arena, sizeof(*piece));
+		struct copy_piece *piece = &copy->pieces[i];
 
+		set->copy_requests[source]++;
+		piece->legs = 1U << source;
 		piece->copy = copy;
 		piece->block = region * BLOCKS_PER_REGION + i;
 		legs_read(&set->mirror->legs, set->kernel->node, set->loaded[source].device,

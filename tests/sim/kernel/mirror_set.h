@@ -41,7 +41,9 @@ struct mirror_set {
 		struct leg_device device;
 		uint32_t right_disk;
 	} loaded[SET_LEGS_MAX];
-	uint32_t default_mirror; /* index into leg_order */
+	struct copy *copy;                    /* the last one */
+	uint32_t copy_requests[SET_LEGS_MAX]; /* under way, by the index in `loaded` */
+	uint32_t default_mirror;              /* index into leg_order */
 	uint32_t error_count[SET_LEGS_MAX];
 	uint32_t write_errors; /* bits by index: a write, a flush or a copy failed */
 	uint32_t dead_legs;    /* of these: not only a copy */
@@ -110,6 +112,8 @@ uint32_t mirror_set_loaded_index(const struct mirror_set *set, uint32_t disk);
 /* From `source` to the others of `legs`. All legs are indices in `loaded`, or bits by these. */
 void mirror_set_copy(struct mirror_set *set, uint32_t region, uint32_t source, uint32_t legs,
 		     void (*done)(void *context, uint32_t failed_legs), void *context);
+/* The copy no longer waits for legs that the own target has dropped. */
+void mirror_set_leave_copy(struct mirror_set *set);
 void mirror_set_recover(struct mirror_set *set, struct region *region);
 /* `done` is called for each of these legs, and has to count the end of that write. */
 void mirror_set_write_legs(struct mirror_set *set, struct bio *bio, uint32_t legs, leg_done done,

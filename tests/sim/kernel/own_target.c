@@ -236,6 +236,7 @@ void host_leave_writes(struct target *target)
 	in_place_helper_dropped(unlocked_set(target), target->legs);
 	FOR_EACH_TRANSFER(own_of(target), at)
 		end_if_over(list_entry(at, struct transfer, link));
+	mirror_set_leave_copy(own_of(target)->set);
 }
 
 bool host_uses_legs(struct target *target, unsigned int legs)
@@ -245,7 +246,9 @@ bool host_uses_legs(struct target *target, unsigned int legs)
 	FOR_EACH_TRANSFER(own_of(target), at)
 		used |= list_entry(at, struct transfer, link)->legs;
 	for (unsigned int leg = 0; leg < target->leg_count; leg++)
-		used |= own_of(target)->reads[leg] ? 1U << leg : 0;
+		used |= own_of(target)->reads[leg] || own_of(target)->set->copy_requests[leg]
+				? 1U << leg
+				: 0;
 	return used & legs;
 }
 
@@ -311,10 +314,22 @@ unsigned int host_copy(struct target *target, uint32_t region, unsigned int sour
 	struct mirror_set *set = unlocked_set(target);
 	struct copy_wait *wait = arena_new(&set->kernel->world->arena, sizeof(*wait));
 
+	if (!target->may_copy)
+		return 0;
 	mirror_set_copy(set, region, source, legs, copy_ended, wait);
 	while (!wait->is_over)
 		waitlist_wait(&wait->waiting, FIBER_FOREVER);
 	return wait->failed_legs;
+}
+
+bool own_target_begin_copy_write(struct own_target *own)
+{
+	return target_begin_copy_write(&own->target);
+}
+
+void own_target_end_copy_write(struct own_target *own)
+{
+	target_end_copy_write(&own->target);
 }
 
 /* --- the daemon --- */
@@ -442,8 +457,9 @@ void own_target_presuspend(struct own_target *own)
 
 void own_target_postsuspend(struct own_target *own)
 {
-	if (!list_is_empty(&own->transfers))
-		check_fail(own->set->kernel->world, "node %u is suspended, and still writes a leg",
+	if (!list_is_empty(&own->transfers) ||
+	    host_uses_legs(&own->target, QUESTIONS_ALL_LEGS & ~own->target.legs))
+		check_fail(own->set->kernel->world, "node %u is suspended, and still uses a leg",
 			   own->set->kernel->node->id);
 	/* Nothing can be written any more, and the jobs may take long to end. */
 	memset(own->set->log->promised, 0, sizeof(own->set->log->promised));

@@ -23,6 +23,9 @@ int own_target_resume(struct own_target *own);
 void own_target_count(struct own_target *own);
 /* For the checks and the stories. */
 const struct target *own_target_state(const struct own_target *own);
+/* As the functions of module/target/target.h. */
+bool own_target_begin_copy_write(struct own_target *own);
+void own_target_end_copy_write(struct own_target *own);
 /* The daemon has other orders. */
 void own_target_wake(struct own_target *own);
 

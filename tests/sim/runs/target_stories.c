@@ -4,6 +4,7 @@
 
 #include "tests/sim/checks/check.h"
 #include "tests/sim/kernel/mapped_device.h"
+#include "tests/sim/node/daemon.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/runs/run.h"
 #include "tests/sim/runs/story.h"
@@ -432,6 +433,98 @@ static void tell_suspend_awaits_left_log_write(struct world *world)
 	run_converge(world);
 }
 
+/* --- drops beside a copy --- */
+
+static void hang_beside_copy(struct world *world, uint32_t leg)
+{
+	struct story_io *write;
+
+	start_quiet(world);
+	story_legs(world)->hangs_in_driver = true;
+	lose_writer_of(world, 5);
+	STORY_AWAIT(world, target_of(world, 1)->copying == 5 || target_of(world, 2)->copying == 5);
+	hang_watch_cut_paths(world->mirrors[0], world->all_nodes, leg);
+	write = story_start_write(world, 1, REGION(5));
+	story_wait(write, 22000);
+	story_expect_read_back(write, 2, 1000);
+	story_expect(world,
+		     target_of(world, 1)->copying == TARGET_NO_REGION &&
+			     target_of(world, 2)->copying == TARGET_NO_REGION,
+		     "the copy has ended");
+	run_converge(world);
+}
+
+static void tell_source_of_copy_hangs(struct world *world)
+{
+	hang_beside_copy(world, 0);
+}
+
+static void tell_destination_of_copy_hangs(struct world *world)
+{
+	hang_beside_copy(world, 1);
+}
+
+/* The other node writes the region as soon as the first leg is dropped. */
+static void drop_source_of_copy(struct world *world, uint32_t copier)
+{
+	struct story_io *write;
+
+	story_break_leg(world, 0);
+	story_wait(story_start_write(world, 3 - copier, REGION(40)), 30000);
+	write = story_start_write(world, 3 - copier, REGION(5));
+	story_wait(write, 30000);
+	story_run_ms(world, 20000);
+	story_expect_read_back(write, copier, 1000);
+	run_converge(world);
+}
+
+static void tell_source_is_dropped_after_read(struct world *world)
+{
+	start_quiet(world);
+	drop_source_of_copy(world, story_begin_slow_copy(world, 5));
+}
+
+static void tell_source_is_dropped_in_write(struct world *world)
+{
+	const uint64_t delay_us = world->settings.leg_delay_us;
+	uint32_t copier;
+
+	start_quiet(world);
+	copier = story_begin_slow_copy(world, 5);
+	world->settings.leg_delay_us = 4 * US_PER_S;
+	STORY_AWAIT(world, target_of(world, copier)->copy_writes);
+	world->settings.leg_delay_us = delay_us;
+	drop_source_of_copy(world, copier);
+}
+
+/* The copy waits for that write, and the first leg works again only while the copy reads it. */
+static void tell_source_misses_write_before_copy(struct world *world)
+{
+	struct legs *legs = story_legs(world);
+	struct story_io *write;
+
+	start_quiet(world);
+	story_start_endless_writer(world, 3, REGION(5) + 1, 0);
+	story_run_ms(world, 1000);
+	story_write(world, 1, REGION(5));
+	world->settings.leg_delay_us = 20000;
+	node_power_off(world->nodes[3]);
+	do {
+		write = story_start_write(world, 1, REGION(5));
+		STORY_AWAIT(world, write->is_over || target_of(world, 1)->copying == 5);
+	} while (target_of(world, 1)->copying != 5 && !world->failed);
+	daemon_pause(world->nodes[1]->daemon, 600 * US_PER_MS);
+	legs->broken[1][0] = true;
+	STORY_AWAIT(world, target_of(world, 1)->failed_legs || write->is_over);
+	legs->broken[1][0] = false;
+	story_run_ms(world, 500);
+	story_break_leg(world, 0);
+	story_wait(story_start_write(world, 2, REGION(40)), 30000);
+	story_wait(write, 30000);
+	story_expect_read_back(write, 2, 30000);
+	run_converge(world);
+}
+
 static void with_target(struct settings *settings)
 {
 	story_recommended(settings);
@@ -496,6 +589,11 @@ const struct story target_stories[] = {
 	STORY(dropped_leg_is_released, "no I/O stays in its multipath device", with_target),
 	STORY(suspend_awaits_left_write, "so that cannot land on a leg that is back", with_target),
 	STORY(suspend_awaits_left_log_write, "nor can an old part of the log", with_target),
+	STORY(source_of_copy_hangs, "writes continue after disk-timeout", with_target),
+	STORY(destination_of_copy_hangs, "the same", with_target),
+	STORY(source_is_dropped_after_read, "the copy writes nothing", with_target),
+	STORY(source_is_dropped_in_write, "the drop waits for that write", with_target),
+	STORY(source_misses_write_before_copy, "the copy does not undo the write", with_target),
 };
 
 const size_t target_story_count = sizeof(target_stories) / sizeof(target_stories[0]);
