@@ -243,13 +243,23 @@ static uint16_t hanging_for(const struct engine *engine, const struct hang *hang
 	return places & hang->hanging;
 }
 
+/* For a disk that hangs. */
+static uint64_t overdue_ms(const struct engine *engine, const struct hang *hang, unsigned int place)
+{
+	uint64_t since_ms = hang->since_ms[place];
+
+	return (since_ms > hang->other_leg_ms ? since_ms : hang->other_leg_ms) +
+	       engine->settings.disk_timeout_ms;
+}
+
 static uint16_t timed_out(const struct engine *engine, const struct hang *hang)
 {
-	uint32_t timeout_ms = engine->settings.disk_timeout_ms;
+	uint16_t places = 0;
 
-	return engine->now_ms >= hang->other_leg_ms + timeout_ms
-		       ? hanging_for(engine, hang, timeout_ms)
-		       : 0;
+	for (unsigned int place = 0; place < DISK_PLACES; place++)
+		if (engine->now_ms >= overdue_ms(engine, hang, place))
+			places |= (uint16_t)(1U << place);
+	return places & hang->hanging;
 }
 
 static bool shows_dropped(const struct engine *engine, const char *uuid)
@@ -275,6 +285,14 @@ static uint16_t dropped_from(const struct engine *engine, const struct mirror_re
 		return 0;
 	return (uint16_t)(~legs_places_in_use(&record->entry.layout) &
 			  ~(record->entry.layout.log_in_memory ? 0 : LEGS_LOG_BIT));
+}
+
+/* Those of them that the own target has dropped in place already. */
+static uint16_t left_behind(const struct engine *engine, const struct hang_mirror *mirror)
+{
+	return shows_dropped(engine, mirror->uuid)
+		       ? dropped_from(engine, legs_find_record(engine, mirror->uuid), mirror)
+		       : 0;
 }
 
 static uint16_t find_overdue(const struct engine *engine, const struct hang *hang,
@@ -308,6 +326,7 @@ static bool is_held_elsewhere(const struct engine *engine, const struct hang *ha
 static struct hang_case open_case(struct engine *engine, struct hang_mirror *mirror)
 {
 	const struct mirror_record *record = legs_find_record(engine, mirror->uuid);
+	const uint16_t left = left_behind(engine, mirror);
 	struct hang *hang = need_hang(engine, mirror->uuid);
 	struct hang_case facts = {
 		.is_handled = mirror->table_id && legs_are_switched_on(engine) &&
@@ -321,9 +340,8 @@ static struct hang_case open_case(struct engine *engine, struct hang_mirror *mir
 
 	hang->is_surveyed = true;
 	find_places(record, mirror);
-	for (size_t i = 0; shows_dropped(engine, mirror->uuid) && i < mirror->disk_count; i++)
-		if (dropped_from(engine, record, mirror) & 1U << mirror->disks[i].place)
-			mirror->disks[i].had_errors = true;
+	for (size_t i = 0; i < mirror->disk_count; i++)
+		mirror->disks[i].had_errors |= left & 1U << mirror->disks[i].place;
 	start_clocks(engine, hang, mirror, hang_has_other_leg(mirror, &facts));
 	facts.overdue = find_overdue(engine, hang, record, mirror);
 	return facts;
@@ -347,10 +365,7 @@ static void give_up(struct engine *engine, struct hang *hang, uint16_t places)
 static void plan_timeout(struct engine *engine, const struct hang *hang)
 {
 	for (unsigned int place = 0; hang->may_give_up && place < DISK_PLACES; place++) {
-		uint64_t since_ms = hang->since_ms[place] > hang->other_leg_ms
-					    ? hang->since_ms[place]
-					    : hang->other_leg_ms;
-		uint64_t due_ms = since_ms + engine->settings.disk_timeout_ms;
+		uint64_t due_ms = overdue_ms(engine, hang, place);
 
 		if (hang->hanging & ~hang->given_up & 1U << place &&
 		    (!engine->hangs_due_ms || due_ms < engine->hangs_due_ms))
@@ -374,14 +389,6 @@ void hangs_follow_time(struct engine *engine)
 	}
 }
 
-static bool is_left_behind(const struct engine *engine, const struct hang *hang,
-			   const struct hang_mirror *mirror)
-{
-	return shows_dropped(engine, mirror->uuid) &&
-	       !(hang->hanging &
-		 ~dropped_from(engine, legs_find_record(engine, mirror->uuid), mirror));
-}
-
 static void close_case(struct engine *engine, const struct hang_mirror *mirror,
 		       const struct hang_case *facts)
 {
@@ -394,7 +401,8 @@ static void close_case(struct engine *engine, const struct hang_mirror *mirror,
 	publish(engine, hang,
 		(struct report){.places = hanging_for(engine, hang, REPORT_AFTER_MS),
 				.cause = facts->cause != HANG_IN_MULTIPATH &&
-							 is_left_behind(engine, hang, mirror)
+							 !(hang->hanging &
+							   ~left_behind(engine, mirror))
 						 ? HANG_LEFT_BEHIND
 						 : facts->cause,
 				.is_stalled = hang_holds_mirror(mirror)});

@@ -37,7 +37,9 @@ void reconciler_offer(struct engine *engine, struct locallog *log, uint32_t devi
 
 void reconciler_hear_offers(struct engine *engine, uint32_t origin, const struct wire_op *op)
 {
-	struct legs_watch *watch = legs_find_watch(engine, op->uuid);
+	const bool matters = op->kind == OP_OFFER || op->kind == OP_ATTACH ||
+			     op->kind == OP_REJOIN || op->kind == OP_DROP;
+	struct legs_watch *watch = matters ? legs_find_watch(engine, op->uuid) : NULL;
 
 	if (!watch)
 		return;

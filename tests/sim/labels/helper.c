@@ -72,7 +72,7 @@ void helper_judge_labels(const struct legs_layout *layout, uint16_t in_use,
 	request.orders = orders;
 	mirror->disks.list = sight->disks;
 	mirror->live.devices_id = sight->table_id;
-	mirror->is_suspended = is_suspended;
+	mirror->state.suspended = is_suspended;
 	for (uint8_t place = 0; place < DISK_PLACES; place++)
 		findings[place] = (struct legs_finding){
 			.works = !(sight->failing & ~orders.offline & PLACE_BIT(place)),

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/memory.h"
+#include "daemons/shared/activity.h"
 #include "daemons/shared/files/label_file.h"
 #include "daemons/shared/labels/label_member.h"
 #include "daemons/shared/labels/label_scan.h"
@@ -32,6 +33,7 @@ int leg_labels_secure(const struct legs_request *request)
 	const struct label_update update = {.layout_id = request->layout.devices_id,
 					    .timeout_ms = LABEL_DISK_HURRIED_MS};
 
+	activity_begin("write its labels");
 	return request->has_layout && label_mirror_is_labelled(request->uuid)
 		       ? update_labels(request, &update)
 		       : 0;
@@ -241,7 +243,7 @@ static bool is_urgent(const struct look *look, const struct legs_mirror *mirror)
 		else if (request->has_layout ? legs_is_complete(&request->layout, place) : !place)
 			can_go_on = true;
 	}
-	return any_fails && can_go_on && !mirror->is_suspended &&
+	return any_fails && can_go_on && !mirror->state.suspended &&
 	       (!request->has_layout || request->layout.devices_id == mirror->live.devices_id);
 }
 

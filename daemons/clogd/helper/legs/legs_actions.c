@@ -10,7 +10,6 @@
 #include "daemons/clogd/helper/legs/look.h"
 #include "daemons/clogd/helper/stack/change.h"
 #include "daemons/clogd/helper/stack/find.h"
-#include "daemons/shared/activity.h"
 
 int legs_actions_run(const struct helper_request *asked)
 {
@@ -25,8 +24,6 @@ int legs_actions_run(const struct helper_request *asked)
 	struct helper_legs answer = {.has_answered = true};
 	int error;
 
-	if (asked->action == HELPER_SECURE)
-		activity_begin("write its labels");
 	if (asked->action == HELPER_LOOK)
 		error = look_at_disks(&request, &answer);
 	else if (asked->action == HELPER_IDENTIFY)

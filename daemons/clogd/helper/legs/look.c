@@ -112,15 +112,6 @@ static uint16_t find_spares(const struct legs_mirror *mirror)
 	return (uint16_t)((1U << count) - (1U << (count - mirror->configured.spare_count)));
 }
 
-static bool is_held_by(const struct legs_mirror *mirror, const char *device)
-{
-	struct dm_state state;
-
-	return mirror_line_is_of_target(mirror->table.parameters) &&
-	       dm_table_state(mirror->name, &state) == 0 && state.exists &&
-	       block_tree_is_holder(state.number, device);
-}
-
 static struct legs_probe probe_of_leg(const struct legs_mirror *mirror,
 				      const struct known_disks *disks, size_t place, bool is_unused)
 {
@@ -130,7 +121,8 @@ static struct legs_probe probe_of_leg(const struct legs_mirror *mirror,
 		.offset_sectors = strtoull(leg->offset, NULL, 10),
 		.length_sectors = mirror->table.length_sectors,
 		.is_unused = is_unused,
-		.is_held = is_unused && is_held_by(mirror, leg->device),
+		.is_held = is_unused && mirror_line_is_of_target(mirror->table.parameters) &&
+			   block_tree_is_holder(mirror->state.number, leg->device),
 		.has_label = label_is_id(mirror->disks.list.ids[place]),
 		.is_spare = find_spares(mirror) & (1U << place),
 		.digest = is_stranger ? 0 : disks->known[place].digest,
@@ -195,7 +187,6 @@ int look_at_disks(const struct legs_request *request, struct helper_legs *answer
 	struct legs_finding findings[DISK_PLACES];
 	struct known_disks disks;
 	struct legs_places places;
-	struct dm_state state;
 	uint16_t failing;
 	uint16_t silent = 0;
 	uint16_t displaced;
@@ -209,7 +200,8 @@ int look_at_disks(const struct legs_request *request, struct helper_legs *answer
 		return error;
 	if (abandoned_check(&mirror.names))
 		return HELPER_ABANDONED;
-	mirror.is_suspended = dm_table_state(mirror.name, &state) == 0 && state.suspended;
+	if (dm_table_state(mirror.name, &mirror.state))
+		mirror.state = (struct dm_state){0};
 	if (mirror.live.devices_id == request->layout.devices_id)
 		members_detach_former(&request->record);
 	places = find_places(request, &mirror);

@@ -27,7 +27,7 @@ struct legs_mirror {
 	struct legs_names names;
 	bool is_split;
 	enum mirror_kind kind;
-	bool is_suspended; /* the mirror target; only a look fills this in */
+	struct dm_state state; /* of the device `name`; only a look fills this in */
 	const char *name;  /* of the device that is the mirror: names.user or names.write */
 	struct dm_table table;
 	struct mirror_line live;

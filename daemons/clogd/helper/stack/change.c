@@ -223,7 +223,6 @@ int change_resume(const struct legs_request *request, struct helper_legs *answer
 		error = lock(&change);
 	if (error)
 		return error;
-	activity_begin("write its labels");
 	error = explain(&change, leg_labels_secure(request));
 	return error ? error : run(&change);
 }
