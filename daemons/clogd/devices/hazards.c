@@ -145,13 +145,19 @@ void hazards_add_lack_of_flush(struct uuidmap *found, const char *device)
 /* --- volumes on a leg --- */
 
 /* The UUIDs of clogd's own devices only look like LVM's. */
+static bool is_volume(const char *device)
+{
+	char uuid[sizeof(DM_INTERNAL_UUID)];
+
+	return block_tree_read(device, "dm/uuid", uuid, sizeof(uuid)) &&
+	       strncmp(uuid, "LVM-", strlen("LVM-")) == 0 && strcmp(uuid, DM_INTERNAL_UUID) != 0;
+}
+
 static bool add_if_volume(void *context, const char *device)
 {
 	struct search *search = context;
-	char uuid[sizeof(DM_INTERNAL_UUID)];
 
-	if (block_tree_read(device, "dm/uuid", uuid, sizeof(uuid)) &&
-	    strncmp(uuid, "LVM-", strlen("LVM-")) == 0 && strcmp(uuid, DM_INTERNAL_UUID) != 0) {
+	if (is_volume(device)) {
 		disk_name(&DISK_ROOTS, device, search->path);
 		add(search, search->origin);
 	}
@@ -168,6 +174,7 @@ void hazards_add_bypass(struct uuidmap *found, const char *device)
 {
 	struct search search = {.found = found, .hazard = HAZARD_BYPASS, .origin = device};
 
-	if (block_tree_name_ends_with(device, LEGS_WRITE_SUFFIX))
+	/* Sysfs does not tell which devices are mirrors. Volumes are left out, because they share their disks with each other. */
+	if (!is_volume(device))
 		block_tree_slaves(device, &search, add_volumes_on);
 }
