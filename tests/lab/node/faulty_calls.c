@@ -30,10 +30,11 @@ long syscall(long number, ...);
 int snprintf(char *text, size_t size, const char *format, ...);
 
 static struct control {
-	_Atomic char
-		order;  /* 'f': the next new call fails; 'h': it hangs, as long as this is 'H' */
+	/* 'f': the next new call fails; 'h': it hangs, as long as this is 'H'; 'o': the same, but in another process than the last. */
+	_Atomic char order;
 	char one_in;    /* a digit: only so many new calls are chosen from */
 	char call[254]; /* the last one that was chosen */
+	long process;   /* that has made it */
 	_Atomic uint32_t count;
 	uint64_t seen[CALLS_MAX];
 } * control;
@@ -99,11 +100,14 @@ static bool is_chosen(uint64_t hash)
 static bool fails(const char *function, const char *object, const void *caller)
 {
 	char order = (char)(control ? control->order : '-');
+	const bool hangs =
+		order == 'h' || (order == 'o' && control->process != syscall(SYS_getpid));
 
-	if ((order != 'f' && order != 'h') || !is_in_scope(function) ||
+	if ((order != 'f' && !hangs) || !is_in_scope(function) ||
 	    !is_chosen(hash_call(object, caller)) ||
-	    !atomic_compare_exchange_strong(&control->order, &order, order == 'h' ? 'H' : '-'))
+	    !atomic_compare_exchange_strong(&control->order, &order, hangs ? 'H' : '-'))
 		return false;
+	control->process = syscall(SYS_getpid);
 	(void)snprintf(control->call, sizeof(control->call), "%s %s in %s\n", function, object,
 		       program_invocation_name);
 	while (control->order == 'H')

@@ -18,7 +18,7 @@ from scenarios.labelled import RING_OFFSET
 NEEDS = {"nodes": 2, "disks": {"leg0": "8M", "leg1": "8M"}, "modules": ("dm_zero",), "tags": ("labelled",), "timeout": 1800}
 VARIANTS = {"all": {"one_in": 1}, "some": {"one_in": 9}}
 CONTROL = "/run/faulty-calls"
-FAIL, HANG, HANGING, NOTHING = "f", "h", "H", "-"
+FAIL, HANG, HANG_ELSEWHERE, HANGING, NOTHING = "f", "h", "o", "H", "-"
 ERROR = "Cannot allocate memory"
 OUTPUT = "/run/output"
 PATIENCE_S = 40
@@ -28,6 +28,7 @@ DEVICES = 6
 DEVICES_WITH_TARGET = 4
 # libdevmapper never repeats its first call, and may hide the error.
 FIRST_CONTACT = re.compile(f"cannot reach clogd: {ERROR}|cannot find its devices: ({ERROR}|Input/output error)")
+IN_STATUS = re.compile("legs-(change|use)")
 # How the status names these calls. Those for the devices of disks, and for the tail of the read device, are part of other steps.
 DEVICE_CALL = re.compile(r"ioctl ((?:create|remove|suspend|resume|load a table for) data(?:-clogd-read|-clogd-write)?) in")
 
@@ -139,7 +140,7 @@ def calls_of_a_change_hang(lab: Lab, one_in: int) -> None:
 
     def check_hang(call: str, logged: int) -> None:
         step = expected_step(call)
-        if "legs-change" in call or "legs-use" in call:
+        if IN_STATUS.search(call):
             wait_until(lambda: f"clogd's helper to {step}" in mirror.status(faults.node)["change_waits_for"], call)
         elif "legs-" in call:
             wait_until(lambda: "clogd's helper is still waiting to" in faults.node.clogd_log()[logged:], call)
@@ -155,7 +156,8 @@ def calls_of_a_change_hang(lab: Lab, one_in: int) -> None:
             faults.calls.append(call)
             lab.note(call)
             logged = len(faults.node.clogd_log())
-            faults.order(HANG)
+            # The journal names a step only once, so the other calls of that helper get their turn later.
+            faults.order(HANG_ELSEWHERE if "legs-" in call and not IN_STATUS.search(call) else HANG)
         faults.end()
         lab.each(write)
 
