@@ -66,14 +66,19 @@ def states(mirror: LabelledMirror, node: Node) -> list[str]:
     return [leg["state"] for leg in mirror.status(node)["legs"]]
 
 
+def bad_blocks(node: Node, disk: str) -> set[str]:
+    return set(re.findall(r"^\d+", node.run(f"dmsetup message d{disk} 0 listbadblocks").out, re.MULTILINE))
+
+
 def share_healing(lab: Lab) -> None:
-    """What one node has rewritten, the disk can read for all."""
+    """What one node has rewritten, the disk can read for all. A node may rewrite such a block itself meanwhile."""
     for disk in ("leg0", "leg1"):
-        lists = [set(re.findall(r"^\d+", node.run(f"dmsetup message d{disk} 0 listbadblocks").out, re.MULTILINE))
-                 for node in lab.nodes]
+        lists = [bad_blocks(node, disk) for node in lab.nodes]
         for node, blocks in zip(lab.nodes, lists):
-            for block in blocks - set.intersection(*lists):
-                node.run(f"dmsetup message d{disk} 0 removebadblock {block}")
+            healed = blocks - set.intersection(*lists)
+            for block in healed:
+                node.run(f"dmsetup message d{disk} 0 removebadblock {block}", check=False)
+            assert not healed & bad_blocks(node, disk)
 
 
 def verify(node: Node, *options: str) -> Result:
