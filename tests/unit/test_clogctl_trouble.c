@@ -18,8 +18,9 @@
 #define MISSING(uuid)                           \
 	JOINED "\"missing\":[{\"uuid\":\"" uuid \
 	       "\",\"name\":\"data\",\"reason\":\"no \\\"a\\\" | b\"}]"
-#define ELSEWHERE SAMPLE_LOG("", "1-data", "suspended", "not in use on this node", 128, "")
-#define KERNEL    JOINED "\"kernel\":\"6.18.15\",\"kernel_may_crash\":true"
+#define ELSEWHERE   SAMPLE_LOG("", "1-data", "suspended", "not in use on this node", 128, "")
+#define WITH_TARGET SAMPLE_LOG("data", "1-data", "active", "", 128, "\"kernel_log\":\"target\",")
+#define KERNEL      JOINED "\"kernel\":\"6.18.15\",\"kernel_may_crash\":true"
 
 static void each_is_told_everywhere(void **state)
 {
@@ -86,6 +87,18 @@ static void a_name_selects_among_the_missing_mirrors(void **state)
 	status_free(&status);
 }
 
+static void the_own_target_does_not_crash_these_kernels(void **state)
+{
+	struct status status = sample_status(STATUS(KERNEL, WITH_TARGET));
+
+	(void)state;
+	assert_int_equal(status_severity(&status), SEVERITY_FINE);
+	status_free(&status);
+	status = sample_status(STATUS(KERNEL, WITH_TARGET "," SAMPLE_FINE));
+	assert_int_equal(status_severity(&status), SEVERITY_WARNING);
+	status_free(&status);
+}
+
 static void kernels_are_known_by_their_release(void **state)
 {
 	static const char *const crashing[] = {
@@ -107,6 +120,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_is_told_everywhere),
 		cmocka_unit_test(a_name_selects_among_the_missing_mirrors),
+		cmocka_unit_test(the_own_target_does_not_crash_these_kernels),
 		cmocka_unit_test(kernels_are_known_by_their_release),
 	};
 

@@ -8,6 +8,7 @@
 #include "common/text_append.h"
 #include "daemons/clogctl/print/legs_text.h"
 #include "daemons/clogctl/print/text.h"
+#include "daemons/shared/dm/mirror_line.h"
 
 #define CHANGING_LONG_S 5 /* mirrors change to other legs within a second or two */
 #define WAIT_LONG_S     30 /* snapshots suspend a device, and daemons join the cluster, in less time */
@@ -370,6 +371,14 @@ static void say_kernel(const struct node_status *node, struct trouble *trouble)
 		    node->kernel);
 }
 
+static bool has_only_own_targets(const struct status *status)
+{
+	for (size_t i = 0; i < status->log_count; i++)
+		if (strcmp(status->logs[i].kernel_log, MIRROR_LOG_OF_TARGET) != 0)
+			return false;
+	return status->log_count > 0;
+}
+
 size_t node_troubles(const struct status *status, struct trouble *troubles)
 {
 	const struct node_status *node = &status->node;
@@ -389,7 +398,8 @@ size_t node_troubles(const struct status *status, struct trouble *troubles)
 		 SEVERITY_WARNING, say_not_joined, false},
 		{node->quorate && node->unfenced.count, for_mirrors, say_unfenced, false},
 		{node->too_old.count, SEVERITY_WARNING, say_too_old, false},
-		{node->kernel_may_crash, for_mirrors, say_kernel, false},
+		{node->kernel_may_crash && !has_only_own_targets(status), for_mirrors, say_kernel,
+		 false},
 	};
 	size_t count = 0;
 
