@@ -50,9 +50,13 @@ def set_allocators(node: Node, **values: object) -> None:
 
 @contextlib.contextmanager
 def quick_allocations_fail(lab: Lab, percent: int) -> Iterator[None]:
-    """Those that may not wait for memory. The target has to use its reserves then."""
+    """Those that may not wait for memory. The target has to use its reserves then.
+
+    They fail in all threads, but not in interrupts, where the target allocates nothing. Without memory for a packet, the network
+    driver of User-Mode Linux writes 64 KiB behind its spare buffer (drop_skb in arch/um/drivers/net_kern.c has no MAC header)."""
     times = 10 ** 9
-    lab.each(lambda node: set_allocators(node, verbose=0, ignore_gfp_wait="Y", times=times, probability=percent))
+    lab.each(lambda node: node.run("for task in /proc/[0-9]*/task/*; do echo 1 >$task/make-it-fail; done; true"))
+    lab.each(lambda node: set_allocators(node, verbose=0, ignore_gfp_wait="Y", task_filter="Y", times=times, probability=percent))
     yield
     lab.each(lambda node: set_allocators(node, probability=0))
     for node in lab.nodes:
