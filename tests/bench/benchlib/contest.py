@@ -167,7 +167,7 @@ class Contest:
 
     def _read_slow_disks(self, contender: Contender) -> None:
         def measure(what: str) -> None:
-            for load in (Load(2, 8, "randread"), Load(3, 8, "randread")):
+            for load in (Load(1, 8, "randread"), Load(3, 8, "randread")):
                 readers = Writers(contender, load, HOT_MB, ENDLESS_S)
                 readers.await_begin()
                 self.results.add(f"{what} per second, {DISK_READS_PER_S} of each disk", contender, load.name,

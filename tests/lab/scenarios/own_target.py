@@ -221,6 +221,32 @@ def own_target_leaves_a_hanging_leg_behind(lab: Lab) -> None:
         end(mirror)
 
 
+@scenario(**NEEDS)
+def own_target_leaves_a_hanging_copy_behind(lab: Lab) -> None:
+    """A leg hangs while it is being filled. Writes continue after disk-timeout, and the leg is filled later."""
+    node = lab[1]
+    with target_loaded(lab, lab.nodes):
+        mirror = create(lab, daemon_options=f"{SOON} --disk-timeout {DISK_TIMEOUT_S}s")
+        must(node, "leg", "data", "fail", "2")
+        wait_degraded(mirror)
+        node.run(f"dd if=/dev/urandom of={mirror.path} bs=1M seek=16 count=40 oflag=direct")
+        loads = start_loads(lab.nodes, mirror.path)
+        must(node, "resync-limit", "2M")
+        must(node, "leg", "data", "return", "2")
+        wait_until(lambda: all(len(each.mirror_status("data").devices) == 2 for each in lab.nodes), "both legs")
+        await_more_writes(loads, 10)
+        lab.each(lambda each: each.dm_suspend("dleg1", flush=False))
+        status = mirror.status(node)
+        assert status["in_sync"] < status["regions"], status
+        wait_until(lambda: "writes continue" in (mirror.status(node)["reason"] or ""), "the status says so")
+        await_more_writes(loads, WRITES)
+        must(node, "resync-limit", "none")
+        lab.each(lambda each: each.dm_resume("dleg1"))
+        mirror.wait_complete()
+        stop_loads(loads)
+        end(mirror)
+
+
 @scenario(**NEEDS | {"thin": LEGS})
 def zeroing_is_passed_on(lab: Lab) -> None:
     """It frees the space on both legs, also on one that has missed it. mkfs marks only what it writes."""
