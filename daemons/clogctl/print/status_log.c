@@ -399,7 +399,7 @@ void status_print_log(const struct status *status, const struct log_status *log,
 		print_subject(&page, "kernel", "uses the module dm-clogd, which mirrors by itself");
 	else if (log->is_module_advised)
 		print_subject(&page, "kernel",
-			      "this node's writes would be faster with the module dm-log-clogd: "
+			      "this node's writes would be faster with the kernel module: "
 			      "see 'clogctl tune --help'");
 	if (log->spreads_reads)
 		print_subject(&page, "reads", "spread over the legs");

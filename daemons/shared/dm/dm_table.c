@@ -110,20 +110,11 @@ int dm_table_status(const char *name, struct dm_table *table)
 	return read_target(dm_call_by_name(DM_DEVICE_STATUS, name), table);
 }
 
-/* Loads no module, so ask only after the kernel has refused a table. */
-static bool lacks_target(const char *type)
+int dm_table_find_target(const char *type)
 {
-	struct dm_task *task = dm_task_create(DM_DEVICE_LIST_VERSIONS);
-	const struct dm_versions *target =
-		dm_call_run(task) == 0 ? dm_task_get_versions(task) : NULL;
-	bool lacks;
+	int error = dm_call_finish(dm_call_by_name(DM_DEVICE_GET_TARGET_VERSION, type), true);
 
-	while (target && target->next && strcmp(target->name, type) != 0)
-		target = (const struct dm_versions *)(const void *)((const char *)target +
-								    target->next);
-	lacks = target && strcmp(target->name, type) != 0;
-	dm_call_free(task);
-	return lacks;
+	return error == -EINVAL ? -ENOPKG : error;
 }
 
 static const char *type_in_kernel(const struct dm_table *table)
@@ -205,7 +196,8 @@ int dm_table_load(const char *name, const struct dm_table *table)
 	if (table->has_tail && load_with_tail(name, table) == 0)
 		return 0;
 	error = load_targets(name, table, 0, NULL);
-	return error == -EINVAL && lacks_target(type_in_kernel(table)) ? -ENOPKG : error;
+	return error == -EINVAL && dm_table_find_target(type_in_kernel(table)) == -ENOPKG ? -ENOPKG
+											  : error;
 }
 
 /* A mirror with clogd's log loses the words sync and nosync. Other targets stay as they are. */

@@ -52,6 +52,8 @@ int dm_table_state(const char *name, struct dm_state *state);
 int dm_table_read(const char *name, bool loaded, struct dm_table *table);
 /* The status line of the live table. */
 int dm_table_status(const char *name, struct dm_table *table);
+/* Has the kernel load the module of that type of target, if need be. -ENOPKG: there is none. */
+int dm_table_find_target(const char *type);
 /* -ENXIO: there is no such device (any more). -ENOPKG: the kernel lacks the target. */
 int dm_table_load(const char *name, const struct dm_table *table);
 /*

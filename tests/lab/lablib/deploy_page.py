@@ -17,6 +17,8 @@ CODE = re.compile(r"^```sh\n(.*?)^```$", re.M | re.S)
 WHERE = r"(?:every|one|new|leaving)(?= node)|third(?= place)|node\d"
 BLOCK = re.compile(rf"^# ({WHERE}).*\n((?:(?!# (?:{WHERE})).*\n)*)", re.M)
 COMMAND_S = 180
+# DKMS cannot build for User-Mode Linux. The scenario packages-are-installed-and-booted installs that package, in QEMU.
+FOR_DKMS = re.compile(r" linux-headers-amd64| \./clogd-dkms_\*\.deb")
 # The nodes have no SSH. This stands in for "scp -p FILE NODE:DIRECTORY", where FILE is in DIRECTORY.
 SCP = 'scp() {{ tar -cf "{outbox}${{3%%:*}}" -C / "${{2#/}}"; }}'
 
@@ -61,6 +63,7 @@ def is_whole(node: Node) -> bool:
 def paste_on(lab, nodes: Sequence[Node], commands: str) -> None:
     """A command that fails ends it, as it would end an administrator's session."""
     outbox = lab.rundir.file("scp-to-")
+    commands = FOR_DKMS.sub("", commands)
     lab.each(lambda node: node.run(f"cd /root; set -e\n{SCP.format(outbox=outbox)}\n{commands}", COMMAND_S), nodes)
     if "scp " in commands:
         for node in lab.nodes:

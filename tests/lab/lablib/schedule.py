@@ -19,7 +19,8 @@ MODULE_WORDS = {"userspace": [], "clogd": ["module"], "target": ["target"]}
 class Platform:
     """What the nodes run."""
     kernel: str = ""                # a version of Debian's kernel, in QEMU; else User-Mode Linux
-    kernel_log: str = "userspace"   # "clogd" with the module dm-log-clogd, "target" with dm-clogd too
+    # "userspace" without a module, "clogd" with dm-log-clogd, "target" with dm-clogd too. "": plan() chooses for each scenario.
+    kernel_log: str = "userspace"
 
     def words(self) -> list[str]:
         return [*([f"Linux {self.kernel}"] if self.kernel else []), *MODULE_WORDS[self.kernel_log]]
@@ -53,6 +54,14 @@ def _is_blind_to_module(scenario: Scenario) -> bool:
     return scenario.needs.debian or scenario.needs.bus in (Bus.NVME, Bus.SCSI)
 
 
+def _usual(scenario: Scenario, platform: Platform) -> Platform:
+    """Labelled mirrors normally have the target, and mirrors from tables no module."""
+    if platform.kernel_log:
+        return platform
+    has_target = "labelled" in scenario.tags and "split" not in scenario.tags and not _is_blind_to_module(scenario)
+    return Platform(platform.kernel, "target" if has_target else "userspace")
+
+
 def _fits(scenario: Scenario, platform: Platform, platforms: Sequence[Platform]) -> bool:
     """The tag `split` says that a scenario is about the devices around the kernel's mirror, or about their suspend for a failed
     leg. The own target has neither, and only labelled mirrors use it."""
@@ -63,7 +72,7 @@ def _fits(scenario: Scenario, platform: Platform, platforms: Sequence[Platform])
 
 def plan(scenarios: Sequence[Scenario], platforms: Sequence[Platform], nodes: int, effort: Effort) -> list[Run]:
     """Those that can share a lab side by side, else as registered."""
-    runs = [Run(scenario, dataclasses.replace(scenario.needs, nodes=scenario.needs.nodes or nodes), platform)
+    runs = [Run(scenario, dataclasses.replace(scenario.needs, nodes=scenario.needs.nodes or nodes), _usual(scenario, platform))
             for platform in platforms for scenario in scenarios for _ in range(scenario.runs(effort))
             if _fits(scenario, platform, platforms)]
     labs = list(dict.fromkeys(run.lab for run in runs))

@@ -103,11 +103,12 @@ def succeeds(node: Node, command: str) -> bool:
 @scenario(**QEMU | {"timeout": 900}, nodes=2, bus=Bus.VIRTIO, debian=True, corosync=False,
           memory=debian.MEMORY, disks=dict.fromkeys(("leg0", "leg1", "leg2", "leg3"), "24M"))
 def packages_are_installed_and_booted(lab: Lab) -> None:
-    """apt installs clogd, and on one node clogd-dkms. After a reboot that node has its mirrors, with the module."""
+    """One command installs both packages on node 1, and node 2 gets only clogd. After a reboot node 1 has its mirrors again."""
     node = lab[1]
     package = deploy_page.build_package(lab)
-    lab.each(lambda each: each.run(f"apt-get -y install --no-install-recommends {package} && "
-                                   "echo 'fencing = on' >>/etc/clogd/clogd.conf", BOOT_S))
+    lab.each(lambda each: each.run(f"apt-get -y install {package} {'/root/clogd-dkms_*.deb' if each is node else ''}", 300))
+    assert f"{lab.linux.release}, x86_64: installed" in node.run("dkms status clogd").out
+    assert not succeeds(node, "systemctl is-active pacemaker")
     debian.start_cluster(lab, "corosync clogd")
     lab.each(lambda each: each.run("systemctl enable corosync clogd", BOOT_S))
     wait_until(lambda: all("quorate, members 1,2" in each.run("clogctl status", check=False).out for each in lab.nodes),
@@ -119,8 +120,7 @@ def packages_are_installed_and_booted(lab: Lab) -> None:
              f"echo '/dev/mapper/data {DATA} auto _netdev,x-systemd.after=clogd-up.service 0 0' >>/etc/fstab && "
              f"systemctl daemon-reload && mount {DATA} && echo written before >{DATA}/file", BOOT_S)
     node.run(f"mkfs.ext4 -q -L kept {c} 16M && clogctl create kept {c} {d} --keep-data --size 16M", BOOT_S)
-    node.run("apt-get -y install --no-install-recommends /root/clogd-dkms_*.deb", 300)
-    assert f"{lab.linux.release}, x86_64: installed" in node.run("dkms status clogd").out
+    assert node.run("dmsetup table --target clogd").out.count(" clogd target ") == 2
     node.run("update-initramfs -u", 300)
     packed = node.run("lsinitramfs /boot/initrd.img-$(uname -r)", BOOT_S).out
     assert all(name in packed for name in ("61-clogd.rules", "clogd-disks", "hidden-disks")), packed
@@ -132,12 +132,17 @@ def packages_are_installed_and_booted(lab: Lab) -> None:
     wait_until(lambda: succeeds(node, f"mountpoint {DATA} && clogctl check"), "the mirrors are back", BOOT_S)
     assert node.run(f"cat {DATA}/file").out == "written before\n"
     assert "written meanwhile" in node.run("dd if=/dev/mapper/kept bs=512 count=1 iflag=direct").out
-    assert node.run("dmsetup table --target mirror").out.count(" mirror clogd ") == 2
+    assert node.run("dmsetup table --target clogd").out.count(" clogd target ") == 2
     assert node.run(f"lsblk --nodeps --noheadings --output FSTYPE {a} {b} {c} {d}").out.split() == ["clogd_member"] * 4
     assert node.run("realpath /dev/disk/by-label/kept").out == node.run("realpath /dev/mapper/kept").out
     assert not node.run("systemctl --failed --no-legend").out
     lab[2].run("clogctl verify data kept", BOOT_S)
 
+    # As before a downgrade to 1.0. Afterwards one command loads the module and takes it into use.
+    node.run("/var/lib/dpkg/info/clogd.prerm upgrade 1.0.1 && rmmod dm-clogd", BOOT_S)
+    node.run("clogctl tune --module on data", BOOT_S, check=False)      # node 2 refuses
+    assert " clogd target " in node.run("dmsetup table data").out
+
     node.run(f"umount {DATA} && clogctl down --all && apt-get -y purge clogd-dkms clogd", 300)
-    assert not node.run("find /lib/modules -name 'dm-log-clogd*'").out
+    assert not node.run("find /lib/modules -name 'dm-*clogd*'").out
     lab.power_off()

@@ -125,7 +125,7 @@ def module_is_taken_into_use(lab: Lab) -> None:
     mirror.wait_complete()
     loads = start_loads(lab.nodes, mirror.path)
     load_module(lab, lab.nodes[:2])
-    assert "node 3: it cannot load the module" in refusal(one, "tune", "--module", "on", "data")
+    assert "node 3: it cannot load the kernel module" in refusal(one, "tune", "--module", "on", "data")
     wait_until(lambda: logs() == ["clogd", "clogd", "userspace"], "the other nodes use it")
     load_module(lab, lab.nodes)
     must(one, "leg", "data", "fail", "2")

@@ -8,8 +8,8 @@
 #include "daemons/clogd/helper/stack/change.h"
 #include "daemons/shared/disks/split_names.h"
 #include "daemons/shared/dm/device_lock.h"
+#include "daemons/shared/dm/dm.h"
 #include "daemons/shared/files/change_note.h"
-#include "daemons/shared/paths.h"
 #include "daemons/shared/stack/executor.h"
 
 static int check_idle(const char *name)
@@ -58,14 +58,17 @@ struct tuning {
 	bool uses_module;
 };
 
-/* A labelled mirror gets the own target where that is loaded. The kernel loads dm-log-clogd by itself. */
-static const char *choose_log(const struct mirror_line *line, bool uses_module)
+/* A labelled mirror gets the own target, unless the node still has the modules of a release without one. */
+static int choose_log(const struct mirror_line *line, bool uses_module, const char **type)
 {
-	if (!uses_module)
-		return MIRROR_LOG_OF_KERNEL;
-	return mirror_line_has_word(line, LOGARGS_LABELLED) && access(KERNEL_TARGET_PATH, F_OK) == 0
-		       ? MIRROR_LOG_OF_TARGET
-		       : MIRROR_LOG_OF_MODULE;
+	int error = uses_module && mirror_line_has_word(line, LOGARGS_LABELLED)
+			    ? dm_table_find_target(DM_OWN_TARGET)
+			    : -ENOPKG;
+
+	*type = uses_module ? MIRROR_LOG_OF_MODULE : MIRROR_LOG_OF_KERNEL;
+	if (!error)
+		*type = MIRROR_LOG_OF_TARGET;
+	return error == -ENOPKG ? 0 : error;
 }
 
 static int change_kernel_log(const void *context, const struct device_entry *entry,
@@ -81,9 +84,10 @@ static int change_kernel_log(const void *context, const struct device_entry *ent
 	(void)names, (void)is_split;
 	if (!error)
 		error = mirror_line_parse(table.parameters, &line);
+	if (!error)
+		error = choose_log(&line, tuning->uses_module, &type);
 	if (error)
 		return error;
-	type = choose_log(&line, tuning->uses_module);
 	if (strcmp(line.type, type) == 0)
 		return 0;
 	/* The kernel would forget an error that clogd has yet to act on. */

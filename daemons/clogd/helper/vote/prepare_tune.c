@@ -53,7 +53,7 @@ static bool set_module(const struct device_entry *entry, const struct own_record
 	/* The kernel has tried to load it. */
 	if (error && is_used && access(KERNEL_MODULE_PATH, F_OK) != 0 &&
 	    access(KERNEL_TARGET_PATH, F_OK) != 0)
-		return vote_refuse(vote, "it cannot load the module dm-log-clogd: install the "
+		return vote_refuse(vote, "it cannot load the kernel module: install the "
 					 "package clogd-dkms there, and the kernel's headers");
 	return !error || vote_refuse(vote, "it cannot reload the mirror: %s", strerror(-error));
 }
