@@ -14,8 +14,7 @@
  */
 static int niceness_of(enum helper_action action)
 {
-	if (action == HELPER_CHANGE || action == HELPER_USE || action == HELPER_SECURE ||
-	    action == HELPER_FLUSH)
+	if (helper_action_changes_legs(action) || action == HELPER_FLUSH)
 		return -20;
 	return action == HELPER_LOOK ? -10 : 0;
 }

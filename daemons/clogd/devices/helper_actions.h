@@ -61,6 +61,12 @@ enum helper_action {
 	HELPER_ACTIONS,
 };
 
+/* Writes wait for these. */
+static inline bool helper_action_changes_legs(enum helper_action action)
+{
+	return action == HELPER_CHANGE || action == HELPER_USE || action == HELPER_SECURE;
+}
+
 struct helper_flushed {
 	struct write_cache_device mirror;
 	struct device_legs legs;

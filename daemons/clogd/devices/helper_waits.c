@@ -46,9 +46,7 @@ bool helper_waits_find_change(const char *uuid, char activity[ACTIVITY_SIZE])
 	     wait = LIST_NEXT(wait, link)) {
 		const struct helper_request *request = wait->request;
 
-		if ((request->action == HELPER_CHANGE || request->action == HELPER_USE ||
-		     request->action == HELPER_SECURE) &&
-		    strcmp(request->uuid, uuid) == 0)
+		if (helper_action_changes_legs(request->action) && strcmp(request->uuid, uuid) == 0)
 			memcpy(activity, wait->activity, ACTIVITY_SIZE);
 	}
 	(void)pthread_mutex_unlock(&waits_lock);

@@ -122,7 +122,7 @@ static enum batch_rank rank_of(const struct task *task)
 		&own_records_find(task->tasks->records, task->request.uuid)->entry;
 	enum helper_action action = task->request.action;
 
-	if (action == HELPER_USE || action == HELPER_SECURE || action == HELPER_CHANGE)
+	if (helper_action_changes_legs(action))
 		return action == HELPER_CHANGE ? BATCH_SECOND : BATCH_FIRST;
 	return action == HELPER_LOOK && entry->layout.count >= legs_wanted(entry) ? BATCH_THIRD
 										  : BATCH_ROUTINE;
