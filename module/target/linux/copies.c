@@ -10,7 +10,7 @@ static unsigned int copy_piece(struct mirror *mirror, sector_t first)
 	own.iter.bi_size = min_t(sector_t, copy->end - first, PIECE_SECTORS) << SECTOR_SHIFT;
 	transfer_allocate(&own);
 	transfer_and_wait(&own, BIT(copy->source), REQ_OP_READ);
-	if (!own.failed_legs && target_begin_copy_write(&mirror->target)) {
+	if (own.kept && !own.failed_legs && target_begin_copy_write(&mirror->target)) {
 		/* With these flags, as for direct I/O, the kernel's throttle for writeback never makes the thread wait for a leg. */
 		transfer_and_wait(&own, copy->others, REQ_OP_WRITE | REQ_SYNC | REQ_IDLE);
 		target_end_copy_write(&mirror->target);

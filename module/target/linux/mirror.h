@@ -144,7 +144,10 @@ void mirror_init_copy(struct mirror *mirror);
 
 /* transfers.c, for pieces. The first sets `own->kept`, and may wait for memory. */
 void transfer_allocate(struct mirror_io *own);
-/* Reads or writes `own->kept` on those of these legs that are in use, and waits until these have answered or are dropped. */
+/*
+ * Reads or writes `own->kept` on those of these legs that are in use, and waits until these have answered or are dropped.
+ * If none is in use, all count as failed.
+ */
 void transfer_and_wait(struct mirror_io *own, unsigned int legs, blk_opf_t operation);
 void transfer_free(struct transfer *transfer);
 

@@ -255,12 +255,14 @@ void transfer_allocate(struct mirror_io *own)
 void transfer_and_wait(struct mirror_io *own, unsigned int legs, blk_opf_t operation)
 {
 	struct transfer *transfer = own->kept;
+	const unsigned int used = add_to_list(transfer, own, legs);
 
-	legs = add_to_list(transfer, own, legs);
-	if (!legs)
+	if (!used) {
+		own->failed_legs = legs;
 		return;
+	}
 	own->kept = NULL;
-	make_bios(transfer, own, legs, operation);
-	submit_bios(transfer, legs);
+	make_bios(transfer, own, used, operation);
+	submit_bios(transfer, used);
 	wait_for_completion_io(&own->is_over);
 }
