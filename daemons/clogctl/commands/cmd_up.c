@@ -18,7 +18,7 @@ static const struct option options[] = {
 struct request {
 	const struct command *command;
 	struct labelled_up up;
-	bool is_local, is_all, is_boot;
+	bool is_local, is_all;
 	struct labelled_list list;
 	char **words; /* owned, each too */
 	size_t count;
@@ -63,18 +63,17 @@ static int start(struct request *request)
 	int others;
 
 	labelled_list_take(&request->list);
-	if (request->is_boot && !up->is_dry_run)
+	if (up->is_boot && !up->is_dry_run)
 		labelled_all_leave_to_pacemaker(&request->list);
 	/* A node that has nothing to start boots without waiting for quorum. */
-	if (request->is_boot && !labelled_all_any_for_boot(&request->list))
+	if (up->is_boot && !labelled_all_any_for_boot(&request->list))
 		return CTL_FINE;
 	status = labelled_await_daemon(up->reporter, &up->node);
 	if (status)
 		return status;
 	labelled_list_judge(&request->list, &up->node.cluster);
-	if (request->is_all || request->is_boot)
-		request->words =
-			labelled_all_choose(up, &request->list, request->is_boot, &request->count);
+	if (request->is_all || up->is_boot)
+		request->words = labelled_all_choose(up, &request->list, &request->count);
 	if (getenv("OCF_RESOURCE_INSTANCE"))
 		up->options.set = LABELLED_BY_PACEMAKER;
 	else if (!request->is_local)
@@ -103,11 +102,11 @@ static int run(const struct command *command, int argc, char **argv)
 			return CTL_USAGE;
 		request.is_local |= option == 'l' || option == 'b';
 		request.is_all |= option == 'a';
-		request.is_boot |= option == 'b';
+		request.up.is_boot |= option == 'b';
 		request.up.force |= option == 'f';
 		request.up.is_dry_run |= option == 'n';
 	}
-	if ((request.is_all || request.is_boot) == (optind < argc))
+	if ((request.is_all || request.up.is_boot) == (optind < argc))
 		return command_fail(command, "give the names of mirrors, or --all");
 	if (request.up.force && optind == argc)
 		return command_fail(command,

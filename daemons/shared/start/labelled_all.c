@@ -44,10 +44,10 @@ bool labelled_all_any_for_boot(const struct labelled_list *list)
 }
 
 static bool is_wanted(const struct labelled_up *up, const struct labelled_list *list,
-		      const struct labelled_mirror *mirror, bool is_boot)
+		      const struct labelled_mirror *mirror)
 {
 	struct label_reading *reading = labelled_list_read(list, mirror->uuid);
-	bool is_started = !is_boot || labelled_is_expected(&reading->newest);
+	bool is_started = !up->is_boot || labelled_is_expected(&reading->newest);
 	char reason[LABELLED_REASON_SIZE] = "";
 
 	if (is_abandoned(mirror))
@@ -67,7 +67,7 @@ static bool is_wanted(const struct labelled_up *up, const struct labelled_list *
 
 /* By their names, so that one that is ambiguous is refused. */
 char **labelled_all_choose(const struct labelled_up *up, const struct labelled_list *list,
-			   bool is_boot, size_t *count)
+			   size_t *count)
 {
 	char **names = memory_new(list->count + 1, sizeof(*names));
 
@@ -80,7 +80,7 @@ char **labelled_all_choose(const struct labelled_up *up, const struct labelled_l
 
 		if ((!chosen || chosen == mirror) &&
 		    (!*count || strcmp(names[*count - 1], mirror->name) != 0) &&
-		    is_wanted(up, list, mirror, is_boot))
+		    is_wanted(up, list, mirror))
 			names[(*count)++] = memory_string(mirror->name);
 	}
 	return names;

@@ -13,6 +13,6 @@ void labelled_all_leave_to_pacemaker(const struct labelled_list *list);
 bool labelled_all_any_for_boot(const struct labelled_list *list);
 /* Returns their names, each once, and warns of those that are left alone. The caller frees the array and each name. */
 char **labelled_all_choose(const struct labelled_up *up, const struct labelled_list *list,
-			   bool is_boot, size_t *count);
+			   size_t *count);
 
 #endif

@@ -633,9 +633,9 @@ static enum outcome confirm_running(struct attempt *attempt)
 	return await_attached(attempt);
 }
 
-static enum outcome try_mirror(struct attempt *attempt)
+/* `lock` as labelled_device_lock() has returned it. */
+static enum outcome try_with_lock(struct attempt *attempt, int lock)
 {
-	int lock = labelled_device_lock(attempt->mirror->name);
 	int error = lock < 0 ? lock : labelled_device_find(attempt->mirror);
 	enum outcome outcome;
 
@@ -649,9 +649,21 @@ static enum outcome try_mirror(struct attempt *attempt)
 				  : try_again(attempt, strerror(-error));
 	else
 		outcome = confirm_running(attempt);
-	if (outcome != UP_AGAIN && !attempt->up->is_dry_run)
+	/* The command that has the lock notes whether the mirror should run. */
+	if (outcome != UP_AGAIN && !attempt->up->is_dry_run && lock != -EBUSY)
 		labelled_expected_note_attempt(attempt->mirror,
 					       outcome == UP_FAILED ? attempt->reason : NULL);
+	return outcome;
+}
+
+/* udev runs "up --boot" for events of the disks, also for those of a stop. So the mirror may have been stopped since it was chosen. */
+static enum outcome try_mirror(struct attempt *attempt)
+{
+	int lock = labelled_device_lock(attempt->mirror->name);
+	enum outcome outcome = attempt->up->is_boot && label_file_is_down(attempt->mirror->uuid)
+				       ? UP_DONE
+				       : try_with_lock(attempt, lock);
+
 	if (lock >= 0)
 		labelled_device_unlock(lock);
 	return outcome;

@@ -14,6 +14,7 @@ struct labelled_up {
 	struct reporter reporter;
 	struct labelled_node node;
 	bool force, is_dry_run;
+	bool is_boot;   /* a mirror that was stopped since the boot stays so */
 	bool is_nosync; /* for the first start of a new mirror */
 	struct label_options options;
 };

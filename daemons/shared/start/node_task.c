@@ -43,7 +43,7 @@ struct json_object *node_task_encode(enum on_node_action action, const char *con
 static int start_all(const struct labelled_up *up, struct labelled_list *list)
 {
 	size_t count;
-	char **names = labelled_all_choose(up, list, false, &count);
+	char **names = labelled_all_choose(up, list, &count);
 	int status = labelled_many_up(up, list, (const char *const *)names, count);
 
 	for (size_t i = 0; i < count; i++)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A node sees the mirrors of its guests and of other clusters, and mirrors with similar names. It acts only on what is meant."""
 from lablib.cluster import Lab
-from lablib.clustered import SECTORS_PER_MB
+from lablib.clustered import SECTORS_PER_MB, wait_until
 from lablib.host.san import wwn
 from lablib.labelled import LabelledMirror, image_of, must, refusal
 from lablib.legs import SOON, lasting_state, start_daemon, start_daemons_anew
@@ -91,6 +91,24 @@ def mirror_on_volumes_starts_at_boot(lab: Lab) -> None:
     reinstall_all(lab)
     lab.each(lambda node: must(node, "up", "--boot"))
     lab.each(mirror.verify)
+
+
+@scenario(**TWO, timeout=200)
+def start_at_boot_does_not_undo_a_stop(lab: Lab) -> None:
+    """udev runs `up --boot` at any time. That has chosen the mirror, and gets its lock only after `down`."""
+    node, lock = lab[1], "/run/clogd/data-clogd-start.lock"
+    start_daemons_anew(lab, lasting_state, SOON)
+    create(lab, "data", "ab", "lun")
+    holder = node.start(f"exec flock --no-fork {lock} sleep 1000")
+    wait_until(lambda: node.run(f"flock --nonblock {lock} true", check=False).status, "the lock is held")
+    boot = node.start(f"echo $$ >/run/boot.pid && exec {node.binary('clogctl')} up --boot 2>/run/boot.err")
+    wait_until(lambda: lock in node.run("cat /run/boot.err", check=False).out, "it waits for the lock")
+    node.run("kill -STOP $(cat /run/boot.pid)")
+    holder.kill()
+    must(node, "down", "--local", "data")
+    node.run("kill -CONT $(cat /run/boot.pid)")
+    boot.wait()
+    assert "data" not in node.dm_names()
 
 
 def become_other_cluster(lab: Lab, edit: str) -> None:

@@ -56,7 +56,13 @@ bool label_file_list(void *context, void (*take)(void *context, const struct lab
 	return true;
 }
 
-/* Only the status, and the unit that starts mirrors at boot, read what these three functions note. */
+/* Only the status, and the unit that starts mirrors at boot, read what these functions note. */
+bool label_file_is_down(const char *uuid)
+{
+	(void)uuid;
+	return false;
+}
+
 void label_file_set_down(const char *uuid, bool is_down)
 {
 	(void)uuid;
