@@ -41,7 +41,7 @@ enum violation_kind {
 	  "after a daemon has been restarted in")                                                   \
 	X(FIRST_LEG_IN_RESYNC, "first-leg-in-resync", VIOLATION_IO_ERROR, "exceptions.md",          \
 	  "The first leg fails during a resync")                                                    \
-	X(EACH_LEG_FAILED, "each-leg-failed", VIOLATION_IO_ERROR, "reliability.md",                 \
+	X(EACH_LEG_FAILED, "each-leg-failed", VIOLATION_IO_ERROR, "exceptions.md",                  \
 	  "Legs that fail one after the other on a node")                                           \
 	X(OUTDATED_TABLE, "outdated-table", VIOLATIONS_OF_READS, "exceptions.md",                   \
 	  "An outdated table that is resumed")                                                      \
