@@ -28,7 +28,7 @@ struct legs_mirror {
 	bool is_split;
 	enum mirror_kind kind;
 	struct dm_state state; /* of the device `name`; only a look fills this in */
-	const char *name;  /* of the device that is the mirror: names.user or names.write */
+	const char *name;      /* of the device that is the mirror: names.user or names.write */
 	struct dm_table table;
 	struct mirror_line live;
 
